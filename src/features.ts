@@ -1,4 +1,4 @@
-// The one place at which the core and the earlier folders are handed what they need of later ones.
+// The one place that hands the core and the earlier folders the features they need from later folders.
 
 import { MigrationRegistry } from './core/activity/running-migrations';
 import type { Application, ClosableApplication, Features } from './core/application';

@@ -1,4 +1,7 @@
-/** What the page may ask of the extension. The page imports only the types, and the extension loads zod for the first call. */
+/**
+ * The calls that the page may make to the extension. The page imports only the types, and the extension loads zod for
+ * the first call.
+ */
 import * as z from 'zod/mini';
 import { FAULTS } from './core/model/observed/drill-report';
 import { isSlotMoveList, type MigrationMethod, type SlotMove } from './core/model/slots/migration-progress';
@@ -85,7 +88,7 @@ const commandCall = z.discriminatedUnion('name', [
     action: z.enum(NODE_ACTIONS),
     /** The fault a drill injects; if omitted, the user is asked. */
     fault: z.optional(z.enum(FAULTS)),
-    /** What to type into the terminal that `openCli` opens. */
+    /** The text to type into the terminal that `openCli` opens. */
     line: z.optional(z.string()),
   }),
   z.object({
@@ -109,7 +112,7 @@ export type CommandCall = z.infer<typeof commandCall>;
 const queryCall = z.discriminatedUnion('name', [
   /** Per-slot statistics from the servers, answered with a `SlotStats` (core/model/slots/slot-stats.ts). */
   z.object({ name: z.literal('slotStats') }),
-  /** What polling does not tell about a node, answered with `NodeDetails`. */
+  /** The details that polling does not read about a node, answered with `NodeDetails`. */
   z.object({ name: z.literal('nodeDetails'), node }),
   /** The cost of these moves, answered with a `MigrationEstimate` (core/model/slots/migration-progress.ts). */
   z.object({ name: z.literal('estimateMigration'), moves }),
@@ -136,7 +139,7 @@ const name = z.literal('console');
 const consoleCall = z.discriminatedUnion('action', [
   /** Answered with the text of the last `keep`, without passwords. */
   z.object({ name, action: z.literal('replay') }),
-  /** Keeps what has not been sent, in case the page is discarded. */
+  /** Keeps the input that has not been sent, in case the page is discarded. */
   z.object({ name, action: z.literal('keep'), unsent: z.string() }),
   z.object({ name, action: z.literal('cancel'), node }),
   /** Ends the SUBSCRIBE or MONITOR of an entry. */
@@ -147,7 +150,7 @@ const consoleCall = z.discriminatedUnion('action', [
   z.object({ name, action: z.literal('run'), node, line: z.string(), isPasted: z.boolean() }),
 ]);
 
-/** Calls of the console. What comes of them arrives in `console` messages. Only the extension closes it. */
+/** Calls of the console. Their results arrive in `console` messages. Only the extension closes the console. */
 export type ConsoleCall = z.infer<typeof consoleCall> | { name: 'console'; action: 'close' };
 
 const stepFields = { name: z.literal('step'), step: z.number() };

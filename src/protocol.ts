@@ -134,7 +134,7 @@ export type MessageToPage =
       /** Points added since the previous message. `update.order` tells which nodes still exist. */
       readonly history: HistoryData;
     }
-  /** Timeline changes since the previous message of this kind, or since hydration. */
+  /** Changes of the activity since the previous message of this kind, or since hydration. */
   | ({ readonly kind: 'timeline' } & ActivityChange)
   /** The migration this window is running, or how the last one ended. Both are undefined if there was none. */
   | ({ readonly kind: 'migration' } & MigrationStatus)
@@ -144,13 +144,13 @@ export type MessageToPage =
   | { readonly kind: 'selected'; readonly node: string }
   /** Findings, worst first. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'findings'; readonly findings: readonly Finding[] }
-  /** What the findings could not take into account. */
+  /** The checks that the findings could not include. */
   | { readonly kind: 'notChecked'; readonly what: Text | undefined }
-  /** What an automatic failover needs. Until the first of these messages arrives, the page shows nothing of it. */
+  /** The conditions of an automatic failover. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'conditions'; readonly conditions: readonly FailoverCondition[] }
-  /** Whether a client can connect, from each of its places. */
+  /** Whether a client can connect, from each location at which it may run. */
   | { readonly kind: 'access'; readonly access: ClientAccess | undefined }
-  /** For a Compose project. */
+  /** The result of the next start of a Compose project. */
   | { readonly kind: 'nextStart'; readonly next: NextStartSummary | undefined }
   | { readonly kind: 'step'; readonly status: StepStatus | undefined }
   /** The user's programs. Until the first of these messages arrives, the page shows none. */
@@ -163,14 +163,14 @@ export type MessageToPage =
   | { readonly kind: 'gone' }
   /** The engine is not responding, so the page shows stale data; undefined once it responds again. */
   | { readonly kind: 'engine'; readonly trouble: Text | undefined }
-  /** A call is still in progress; sent every {@link WORKING_MS} until the reply. */
+  /** A call is still in progress; sent every {@link WORKING_INTERVAL_MS} until the reply. */
   | { readonly kind: 'working'; readonly id: number }
   | { readonly kind: 'reply'; readonly id: number; readonly result: CallResult };
 
 /** Interval of `working` messages, ms. If they stop arriving, the page says that it is still waiting. */
 export const WORKING_INTERVAL_MS = 10_000;
 
-/** What one window knows about a step of an exercise, beyond the notes on the engine. */
+/** The state of an exercise's step that one window knows, beyond the notes on the engine. */
 export interface StepStatus {
   readonly step: number;
   /** Why its checks do not pass. */
@@ -191,7 +191,10 @@ const MOVE_FORMS = ['reshard', 'rebalance', 'drain', 'moveSlot'] as const;
 
 export type MoveForm = (typeof MOVE_FORMS)[number];
 
-/** What a command asks a dashboard to open: a form, optionally with a node selected, a drill report, the console or a node. */
+/**
+ * The view that a command asks a dashboard to open: a form, optionally with a node selected, a drill report, the
+ * console or a node.
+ */
 export type RequestedView =
   | { readonly form: MoveForm; readonly node?: string }
   /** The drill, identified by the time its fault began. */

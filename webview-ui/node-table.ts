@@ -133,7 +133,7 @@ export function roleLabel(node: NodeSnapshot, { snapshot }: Pick<PageScene, 'sna
   return node.container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
 
-/** A node's state. That of a healthy master is not its role, which is told elsewhere. */
+/** A node's state. For a healthy master, it does not repeat the role, which is shown elsewhere. */
 export function stateLabel(node: NodeSnapshot, { healthOf }: Pick<PageScene, 'healthOf'>): string {
   const { level, sentence } = healthOf(node);
   return level === 'ok' && observedRole(node) === 'master' ? t('responding') : localize(sentence);

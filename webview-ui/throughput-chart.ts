@@ -38,7 +38,7 @@ interface Layer {
 /** Whether programs have used the topology in the last five minutes. A few typed commands are not worth a chart. */
 export const hasTraffic = (scene: PageScene): boolean => showsTraffic(layersOf(scene, DEFAULT_SPAN_MS));
 
-/** So many points in a row count as traffic, however low they are. */
+/** This many points in a row count as traffic, however low they are. */
 const MIN_STEADY_POINTS = 5;
 
 const showsTraffic = memo((layers: readonly Layer[]): boolean => {

@@ -34,7 +34,7 @@ export async function unpackArchive(archive: Readable, folder: string): Promise<
   if (!archive.readableEnded) await once(archive, 'end');
 }
 
-/** Writes an archive of a file or folder in a container; its entries begin with that name. @throws Refusal */
+/** Writes an archive of a file or folder in a container; its entries begin with that name. @throws HttpError */
 export async function packArchive(root: string, path: string, destination: Writable): Promise<void> {
   const source = hostPathOf(root, path, path.endsWith('/.'));
   const ownerFlags = isPrivileged ? [] : [`--owner=+${SERVER_UID}`, `--group=+${SERVER_UID}`];
@@ -46,7 +46,7 @@ export async function packArchive(root: string, path: string, destination: Writa
   await pipeline(tar.stdout, destination).catch(() => tar.kill());
 }
 
-/** The value of Docker's X-Docker-Container-Path-Stat header. @throws Refusal if the path does not exist */
+/** The value of Docker's X-Docker-Container-Path-Stat header. @throws HttpError if the path does not exist */
 export function pathStat(root: string, path: string): string {
   const source = hostPathOf(root, path, path.endsWith('/.'));
   const stats = lstatSync(source, { throwIfNoEntry: false });
@@ -62,7 +62,7 @@ export function pathStat(root: string, path: string): string {
   return Buffer.from(JSON.stringify(stat)).toString('base64');
 }
 
-/** The folder in a container that an archive is unpacked into. @throws Refusal */
+/** The folder in a container that an archive is unpacked into. @throws HttpError */
 export function extractionFolder(root: string, path: string): string {
   const folder = hostPathOf(root, path);
   const stats = lstatSync(folder, { throwIfNoEntry: false });

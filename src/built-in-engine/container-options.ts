@@ -7,7 +7,7 @@ export interface VolumeMount {
   readonly name: string;
   readonly target: string;
   readonly writable: boolean;
-  /** Do not fill a new volume with what the image has at `target`. */
+  /** Whether a new volume stays empty, instead of getting the image's files at `target`. */
   readonly keepEmpty: boolean;
   /** Labels for the volume if it has to be created. */
   readonly labels: Record<string, string>;
@@ -57,7 +57,7 @@ export function containerConfig(
   };
 }
 
-/** @param signal a signal's name, with or without SIG, or its number. @throws Refusal */
+/** @param signal a signal's name, with or without SIG, or its number. @throws HttpError */
 export function parseSignal(signal: string): NodeJS.Signals {
   const entry = Object.entries(constants.signals).find(
     ([name, number]) => signal === name || `SIG${signal}` === name || Number(signal) === number,
@@ -74,7 +74,7 @@ const DEFAULT_CAPABILITIES =
  * Refuses options that this engine cannot honor. Ignoring them silently would promise something it does not do. A limit
  * of processes is the exception: every container has one by default, as a safety net, and Docker drops it too where the
  * kernel cannot count them.
- * @throws Refusal
+ * @throws HttpError
  */
 export function refuseUnsupported({ Tty, HostConfig = {} }: ContainerCreateOptions): void {
   const { Memory, NanoCpus, CpuQuota, Privileged, CapAdd, RestartPolicy, Mounts } = HostConfig;

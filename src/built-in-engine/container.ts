@@ -51,11 +51,11 @@ export interface ContainerRecord {
 
 export const CONTAINER_RECORD_FILE = 'container.json';
 
-/** What a container needs from the rest of the engine. */
+/** The services that a container needs from the rest of the engine. */
 export interface ContainerOwner {
-  /** Puts the container's volumes in their places in its root folder. @throws Refusal */
+  /** Puts the container's volumes in their places in its root folder. @throws HttpError */
   mountVolumes(container: EngineContainer): void;
-  /** @returns the container's networks, with the addresses it gets in them. @throws Refusal */
+  /** @returns the container's networks, with the addresses it gets in them. @throws HttpError */
   joinNetworks(container: EngineContainer): Record<string, NetworkEndpoint>;
   emitEvent(container: EngineContainer, action: string, attributes?: Record<string, string>): void;
   /** Called after the container has exited. */
@@ -105,7 +105,7 @@ export class EngineContainer {
     writeRecord(join(this.folder, CONTAINER_RECORD_FILE), this.record);
   }
 
-  /** @throws Refusal, with status 304 if the container is already running */
+  /** @throws HttpError, with status 304 if the container is already running */
   async start(): Promise<void> {
     if (this.record.paused) throw conflict('cannot start a paused container, try unpause instead');
     if (this.isActive) throw new HttpError(304, 'it runs already');
@@ -151,7 +151,7 @@ export class EngineContainer {
     return endpoint?.address ?? '127.0.0.1';
   }
 
-  /** Prepares a program to run in the container. @throws Refusal if the program or the user does not exist there */
+  /** Prepares a program to run in the container. @throws HttpError if the program or the user does not exist there */
   prepareProgram(
     command: readonly string[],
     user = this.record.config.User,
@@ -169,7 +169,7 @@ export class EngineContainer {
     return { root: this.root, folder, user: identity, environment, command };
   }
 
-  /** Sends a signal to the first process. @throws Refusal */
+  /** Sends a signal to the first process. @throws HttpError */
   kill(signal: NodeJS.Signals): void {
     const { main, keeper } = this.#requireRunning('kill');
     // A paused server behind an init process would otherwise run for a moment after that has died.
@@ -185,7 +185,7 @@ export class EngineContainer {
 
   /**
    * Sends the stop signal, then SIGKILL after `seconds`; never if that is negative, or longer than a timer can last.
-   * @throws Refusal, with status 304 if it is not running
+   * @throws HttpError, with status 304 if it is not running
    */
   async stop(seconds = this.record.config.StopTimeout ?? 10): Promise<void> {
     if (!this.record.running) throw new HttpError(304, 'it does not run');
@@ -201,7 +201,7 @@ export class EngineContainer {
     this.owner.emitEvent(this, 'stop');
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   pause(): void {
     this.#requireRunning('pause');
     if (this.record.paused) throw conflict(`Container ${this.id} is already paused`);
@@ -210,7 +210,7 @@ export class EngineContainer {
     this.owner.emitEvent(this, 'pause');
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   unpause(): void {
     this.#requireRunning('unpause');
     if (!this.record.paused) throw conflict(`Container ${this.id} is not paused`);

@@ -44,7 +44,7 @@ export class Containers implements ContainerOwner {
     return [...this.#containers.values()];
   }
 
-  /** @param reference a name, an id or the beginning of an id. @throws Refusal */
+  /** @param reference a name, an id or the beginning of an id. @throws HttpError */
   find(reference: string): EngineContainer {
     const container =
       this.#containers.get(reference) ??
@@ -54,7 +54,7 @@ export class Containers implements ContainerOwner {
     return container;
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   async create(options: ContainerCreateOptions, requestedName?: string): Promise<EngineContainer> {
     refuseUnsupported(options);
     const image = this.images.find(options.Image ?? '');
@@ -85,7 +85,7 @@ export class Containers implements ContainerOwner {
     return container;
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   rename(container: EngineContainer, name: string): void {
     this.#assertNameIsFree(name);
     const oldName = `/${container.record.name}`;
@@ -93,7 +93,7 @@ export class Containers implements ContainerOwner {
     this.emitEvent(container, 'rename', { oldName });
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   async remove(container: EngineContainer, options: { force: boolean; volumes: boolean }): Promise<void> {
     const { id, record } = container;
     if (record.running) {
@@ -129,7 +129,7 @@ export class Containers implements ContainerOwner {
     });
   }
 
-  /** Adds a stopped container to a network. @throws Refusal */
+  /** Adds a stopped container to a network. @throws HttpError */
   connect(container: EngineContainer, network: string, endpoint: NetworkEndpoint): void {
     // As in Docker, the endpoint of a stopped container is replaced.
     if (container.record.running && container.record.endpoints[network])
@@ -141,7 +141,7 @@ export class Containers implements ContainerOwner {
     container.updateRecord({ endpoints: { ...container.record.endpoints, [network]: endpoint } });
   }
 
-  /** Removes a stopped container from a network. @throws Refusal */
+  /** Removes a stopped container from a network. @throws HttpError */
   disconnect(container: EngineContainer, network: string): void {
     const { [network]: removed, ...others } = container.record.endpoints;
     if (!removed) throw notFound(`container ${container.id} is not connected to network ${network}`);
@@ -165,9 +165,9 @@ export class Containers implements ContainerOwner {
   }
 
   /**
-   * The root folder in which a path of a container is read and written. A volume stays with another container that has it
-   * at the same path, as while one replaces the other.
-   * @throws Refusal
+   * The root folder in which a path of a container is read and written. A volume stays with another container that has
+   * it at the same path, as while one replaces the other.
+   * @throws HttpError
    */
   rootForPath(container: EngineContainer, path: string): string {
     const mount = container.record.mounts.find(({ target }) =>
@@ -236,7 +236,7 @@ export class Containers implements ContainerOwner {
       );
   }
 
-  /** The container whose network is shared in this network mode, if any. @throws Refusal if it does not exist */
+  /** The container whose network is shared in this network mode, if any. @throws HttpError if it does not exist */
   #findNetworkHolder(mode = ''): EngineContainer | undefined {
     return mode.startsWith('container:') ? this.find(mode.slice('container:'.length)) : undefined;
   }

@@ -39,7 +39,7 @@ const MAX_FINISHED_EXEC_AGE_MS = 300_000;
 export class Execs {
   readonly #execs = new Map<string, Exec>();
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   create(container: EngineContainer, options: ExecOptions): string {
     assertRunning(container);
     const id = newId();
@@ -47,14 +47,18 @@ export class Execs {
     return id;
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   find(id: string): Exec {
     const exec = this.#execs.get(id);
     if (!exec) throw notFound(`No such exec instance: ${id}`);
     return exec;
   }
 
-  /** Runs the program. @param attach connects the client to its input and output; undefined: detached. @throws Refusal */
+  /**
+   * Runs the program.
+   * @param attach connects the client to its input and output; undefined if it is detached.
+   * @throws HttpError
+   */
   async start(exec: Exec, attach: (() => HijackedConnection) | undefined): Promise<void> {
     const { container, options } = exec;
     assertRunning(container);

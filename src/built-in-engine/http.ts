@@ -17,7 +17,9 @@ export const notFound = (message: string): HttpError => new HttpError(404, messa
 
 export const conflict = (message: string): HttpError => new HttpError(409, message);
 
-/** For what only a real container engine can do. `what` completes "The built-in engine cannot …". */
+/**
+ * The error for something that only a real container engine can do. `action` completes "The built-in engine cannot …".
+ */
 export const unsupported = (action: string): HttpError =>
   new HttpError(501, `The built-in engine cannot ${action}. A Docker engine can.`);
 
@@ -29,7 +31,7 @@ export interface HijackedConnection {
 
 /** A request, and the ways to answer it. */
 export interface ApiRequest {
-  /** The name or id of what it is about: the group in the route's pattern, if that has one. */
+  /** The name or id of the requested object: the group in the route's pattern, if that has one. */
   readonly name: string;
   readonly query: URLSearchParams;
   readonly body: Readable;
@@ -40,7 +42,7 @@ export interface ApiRequest {
 
 /**
  * Answers a request. A value is sent as JSON; undefined sends an empty response, unless the handler has sent one.
- * @throws Refusal
+ * @throws HttpError
  */
 export type RouteHandler = (request: ApiRequest) => unknown;
 
@@ -60,7 +62,7 @@ export const route = (method: string, path: string, status: number, handler: Rou
 
 /**
  * An HTTP server for these routes of Docker's API.
- * @param onError gets the errors that no client can be told
+ * @param onError gets the errors that cannot be sent to a client
  */
 export function createApiServer(routes: readonly ApiRoute[], onError: (error: unknown) => void): Server {
   // As in Docker. dockerode repeats the labels of a volume in the URL.
@@ -80,7 +82,7 @@ export function createApiServer(routes: readonly ApiRoute[], onError: (error: un
   return server;
 }
 
-/** Handles a request that wants to take over the connection. @throws Refusal if its body breaks off */
+/** Handles a request that wants to take over the connection. @throws HttpError if its body breaks off */
 async function handleUpgrade(
   routes: readonly ApiRoute[],
   request: IncomingMessage,
@@ -161,7 +163,7 @@ function sendJson(response: ServerResponse, status: number, value: unknown): voi
 /** The version of Docker's API that this engine implements. */
 export const API_VERSION = '1.41';
 
-/** Parses the request's JSON body; an empty body is an empty object. @throws Refusal */
+/** Parses the request's JSON body; an empty body is an empty object. @throws HttpError */
 export async function readJson<T>(body: Readable): Promise<T> {
   const text = String(await buffer(body));
   try {

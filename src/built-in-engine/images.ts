@@ -43,7 +43,7 @@ export class Images {
     return [...this.#images.values()];
   }
 
-  /** @param reference a name, with or without a tag, an id or the beginning of an id. @throws Refusal */
+  /** @param reference a name, with or without a tag, an id or the beginning of an id. @throws HttpError */
   find(reference: string): ImageRecord {
     const id = reference.replace(/^sha256:/, '');
     const match =
@@ -63,7 +63,7 @@ export class Images {
     return this.find(id);
   }
 
-  /** Pulls an image from its registry. @param login `name:password` @throws Refusal */
+  /** Pulls an image from its registry. @param login `name:password` @throws HttpError */
   async pull(reference: string, login: string | undefined, onProgress: PullProgressListener): Promise<void> {
     const remote = new RemoteImage(reference, login);
     const { manifest, config } = await remote.fetchManifest();
@@ -113,7 +113,7 @@ export class Images {
     this.#save({ id, tags: [], config, createdAt: Date.now() });
   }
 
-  /** Gives an image another name, taking it from any image that has it. @throws Refusal */
+  /** Gives an image another name, taking it from any image that has it. @throws HttpError */
   tag(reference: string, name: string): void {
     const { id } = this.find(reference);
     const tag = normalizeReference(name);
@@ -124,7 +124,7 @@ export class Images {
     }
   }
 
-  /** Removes a name from an image, and the image itself with its last name. @throws Refusal */
+  /** Removes a name from an image, and the image itself with its last name. @throws HttpError */
   async remove(reference: string): Promise<void> {
     const image = this.find(reference);
     const tags = image.tags.filter((tag) => tag !== normalizeReference(reference));

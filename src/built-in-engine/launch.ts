@@ -47,7 +47,7 @@ my ($no_new_privs, $seccomp, $program) = (38, 22, pack 'S x![P] P', 4, $filter);
 syscall(${PRCTL_SYSCALL}, $no_new_privs, 1, 0, 0, 0) == 0 && syscall(${PRCTL_SYSCALL}, $seccomp, 2, $program) == 0 or warn "seccomp: $!\\n";
 exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\\n";`;
 
-/** Checks that the programs this engine needs are installed. @throws Refusal that says what to install */
+/** Checks that the programs this engine needs are installed. @throws HttpError that says what to install */
 export function assertProgramsInstalled(): void {
   if (isPrivileged) for (const name of ['unshare', 'setpriv']) findProgram(name, 'util-linux');
   else for (const name of ['proot', 'perl']) findProgram(name, name);

@@ -64,7 +64,7 @@ const shutdownRoute = (folder: string, containers: Containers): ApiRoute =>
     response.writeHead(204, { Connection: 'close' }).end();
   });
 
-/** The exit status if another engine has the folder: whoever started this one then waits for the other to answer. */
+/** The exit code if another engine has the folder: whoever started this one then waits for the other to answer. */
 const ALREADY_RUNNING_EXIT_CODE = 2;
 
 /**

@@ -62,7 +62,7 @@ export class Networks {
     return [...this.#networks.values()];
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   find(nameOrId: string): NetworkRecord {
     const network =
       this.list().find(({ name }) => name === nameOrId) ??
@@ -71,7 +71,7 @@ export class Networks {
     return network;
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   create({ Name, Driver = 'bridge', Labels = {}, IPAM }: NetworkCreateOptions): NetworkRecord {
     if (this.list().some(({ name }) => name === Name))
       throw conflict(`network with name ${Name} already exists`);

@@ -28,7 +28,7 @@ export async function runHostProgram(program: string, ...args: string[]): Promis
   await promisify(execFile)(program, args, { maxBuffer: 16 * 1024 * 1024 });
 }
 
-/** The path of a program on this machine. @throws Refusal if it is not installed */
+/** The path of a program on this machine. @throws HttpError if it is not installed */
 export function findProgram(name: string, packageName: string): string {
   const folders = `${process.env.PATH ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`.split(':');
   const path = folders.map((folder) => join(folder, name)).find(isExecutable);

@@ -7,7 +7,7 @@ export interface PortBinding {
   readonly outside: number;
 }
 
-/** The ports that a container wants to publish. @throws Refusal for addresses outside the host's loopback */
+/** The ports that a container wants to publish. @throws HttpError for addresses outside the host's loopback */
 export function parsePortBindings({ PortBindings, PublishAllPorts }: HostConfig): PortBinding[] {
   if (PublishAllPorts) throw unsupported('choose ports to publish');
   return Object.entries(
@@ -31,7 +31,7 @@ const RESERVATION_ADDRESS = '127.255.255.254';
 /**
  * Publishes a container's ports on 127.0.0.1 until the returned servers are closed. The container's server listens on
  * 127.0.0.1 itself, so a port published under its own number is only reserved; under another number it is forwarded.
- * @throws Refusal when a port is taken
+ * @throws HttpError when a port is taken
  */
 export async function publishPorts(ports: readonly PortBinding[], address: string): Promise<Server[]> {
   const servers: Server[] = [];

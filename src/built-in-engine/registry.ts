@@ -20,9 +20,9 @@ const IDLE_TIMEOUT_MS = 60_000;
 const isLocalHost = (host: string): boolean => /^(localhost|127(\.\d+){3})(:\d+)?$/.test(host);
 
 /**
- * Sends a GET request and follows redirects. Like Docker, and unlike Node's `fetch`, it obeys HTTPS_PROXY, HTTP_PROXY and
- * NO_PROXY.
- * @throws Refusal if there is no response
+ * Sends a GET request and follows redirects. Like Docker, and unlike Node's `fetch`, it obeys HTTPS_PROXY, HTTP_PROXY
+ * and NO_PROXY.
+ * @throws HttpError if there is no response
  */
 async function getFollowingRedirects(url: URL, headers: Headers, redirects = 0): Promise<IncomingMessage> {
   const response = await sendRequest(url, headers);
@@ -113,7 +113,7 @@ const MANIFEST_MEDIA_TYPES = [
 export class RemoteImage {
   readonly #repositoryUrl: string;
   readonly #tag: string;
-  /** Decides, if there is one; a tag beside it only tells people what it is. */
+  /** If there is a digest, it identifies the image; a tag beside it is only informative. */
   readonly #digest: string | undefined;
   #authorization = '';
 
@@ -138,7 +138,7 @@ export class RemoteImage {
 
   /**
    * @returns the manifest for this machine's platform, and the image's settings
-   * @throws Refusal, also if a digest does not match
+   * @throws HttpError, also if a digest does not match
    */
   async fetchManifest(): Promise<{ manifest: Manifest; config: Partial<ImageConfig> }> {
     const rootManifest = this.#digest
@@ -157,7 +157,7 @@ export class RemoteImage {
     return { manifest, config: config ?? {} };
   }
 
-  /** Downloads a layer to a file. @throws Refusal, also if its digest does not match */
+  /** Downloads a layer to a file. @throws HttpError, also if its digest does not match */
   async downloadLayer(
     { digest, size }: Descriptor,
     file: string,
@@ -194,7 +194,7 @@ export class RemoteImage {
         ...(this.#authorization && { Authorization: this.#authorization }),
       });
     let response = await request();
-    // Also with a token: it may last only a minute, which a large layer outlasts.
+    // This can also happen with a token: it may last only a minute, which a large layer outlasts.
     if (response.statusCode === 401) {
       response.resume();
       this.#authorization = await authorize(response.headers['www-authenticate'] ?? '', this.login);
@@ -221,8 +221,9 @@ async function errorFromResponse(response: IncomingMessage, requestLabel: string
 }
 
 /**
- * Checks that content is what its digest promises. Whatever passes is a real digest too, and so a safe name for a folder.
- * @throws Refusal
+ * Checks that content is what its digest promises. Whatever passes is a real digest too, and so a safe name for a
+ * folder.
+ * @throws HttpError
  */
 function verifyDigest(hash: Hash, digest: string): void {
   if (`sha256:${hash.digest('hex')}` !== digest)
@@ -230,8 +231,8 @@ function verifyDigest(hash: Hash, digest: string): void {
 }
 
 /**
- * What to send as `Authorization`: the login itself, or a token from where the registry's challenge says, which also
- * gives one for anonymous access.
+ * Returns the value for `Authorization`: the login itself, or a token from the service that the registry's challenge
+ * names, which also gives tokens for anonymous access.
  */
 async function authorize(challenge: string, login: string | undefined): Promise<string> {
   const basic = login && `Basic ${Buffer.from(login).toString('base64')}`;

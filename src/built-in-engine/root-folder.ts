@@ -85,7 +85,10 @@ export interface ContainerUser {
   readonly home: string;
 }
 
-/** Looks up `user`, `uid`, `user:group` or `uid:gid` in the container's own passwd and group files. @throws Refusal */
+/**
+ * Looks up `user`, `uid`, `user:group` or `uid:gid` in the container's own passwd and group files.
+ * @throws HttpError
+ */
 export function resolveUser(root: string, userSpec: string): ContainerUser {
   const [user = '', group = ''] = (userSpec || '0').split(':');
   const entry = findEntry(root, 'passwd', user);

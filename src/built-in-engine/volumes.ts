@@ -35,14 +35,14 @@ export class Volumes {
     return [...this.#volumes.values()];
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   find(name: string): Volume {
     const existing = this.#volumes.get(name);
     if (!existing) throw notFound(`get ${name}: no such volume`);
     return existing;
   }
 
-  /** Creates a volume, or returns the existing one of that name. @throws Refusal */
+  /** Creates a volume, or returns the existing one of that name. @throws HttpError */
   create(name: string, labels: Record<string, string>): Volume {
     const existing = this.#volumes.get(name);
     if (existing) return existing;
@@ -52,8 +52,8 @@ export class Volumes {
   }
 
   /**
-   * Moves a volume to its place in a container. A new one takes over what the image has there, unless `keepEmpty` is
-   * set.
+   * Moves a volume to its mount path in a container. A new volume takes over the files that the image has there, unless
+   * `keepEmpty` is set.
    */
   moveTo(name: string, mountPath: string, keepEmpty: boolean): void {
     const volume = this.find(name);
@@ -71,7 +71,7 @@ export class Volumes {
     if (volume.at) mkdirSync(volume.at, { recursive: true });
   }
 
-  /** Gives a container that only reads a snapshot of the volume, made of hard links, which costs nothing either. */
+  /** Gives a container that only reads the volume a copy made of hard links, which costs nothing either. */
   copyTo(name: string, mountPath: string): void {
     const content = this.#contentPathOf(this.find(name));
     rmSync(mountPath, { recursive: true, force: true });
@@ -85,7 +85,7 @@ export class Volumes {
       this.#move(volume, undefined);
   }
 
-  /** @throws Refusal */
+  /** @throws HttpError */
   async remove(name: string): Promise<void> {
     const volume = this.find(name);
     this.#volumes.delete(name);

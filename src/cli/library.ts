@@ -1,6 +1,6 @@
 /**
- * The test library, as far as it runs in the test's process. Each topology is run by a process of its own, which can
- * remove it after the test has ended in any way, and which fake timers and HTTP mocks do not reach.
+ * The test library, as far as it runs in the test's process. Each topology is run by a process of its own, the keeper,
+ * which can remove it after the test has ended in any way, and which fake timers and HTTP mocks do not reach.
  */
 import { resolve } from 'node:path';
 import { KeeperProcess } from './library/keeper-process';

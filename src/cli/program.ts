@@ -55,7 +55,7 @@ export async function createProgram(args: readonly string[] = []): Promise<Comma
   for (const { addCommands } of features) addCommands(program);
   for (const command of withSubcommands(program))
     command.configureOutput({ outputError: (message, write) => write(explainParserError(message, command)) });
-  // Only now, since commands inherit the configuration when they are added.
+  // This comes last, because commands inherit the configuration when they are added.
   return program.configureHelp({ ...HELP_CONFIGURATION, formatHelp: formatOverview });
 }
 

@@ -32,6 +32,6 @@ export const runCli = (rawArgs: readonly string[]): Promise<unknown> =>
       if (!(error instanceof CommanderError)) throw error;
       process.exitCode = error.exitCode === 0 ? EXIT_OK : EXIT_USAGE_ERROR;
     })
-    // A connection that a hanging server keeps open must not keep a CI job waiting. What could not be written is an event
-    // that follows the callback.
+    // A connection that a hanging server keeps open must not keep a CI job waiting. A write error is emitted after the
+    // callback, so the exit waits one more turn.
     .then(() => process.stdout.write('', () => setImmediate(() => process.exit())));

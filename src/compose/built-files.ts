@@ -10,7 +10,7 @@ import type { ComposeMember, ComposeSetup } from './setup';
 
 export const toForwardSlashes = (path: string): string => path.replaceAll('\\', '/');
 
-/** What the Dockerfile copies from its context: paths on the machine, each with its place in the image. */
+/** The paths on the machine that the Dockerfile copies from its context, each with its path in the image. */
 function dockerfileCopiesOf(
   service: ComposeService,
   machine: ComposeMachine,
@@ -23,7 +23,10 @@ function dockerfileCopiesOf(
   );
 }
 
-/** Where a service's image has a file of the machine; undefined if it has not, or if a mounted file hides it. */
+/**
+ * The path of a machine's file in a service's image; undefined if the image lacks the file, or if a mounted file hides
+ * it.
+ */
 function pathInImage(service: ComposeService, file: string, machine: ComposeMachine): string | undefined {
   const copy = dockerfileCopiesOf(service, machine).findLast(({ from }) =>
     isWithinPath(toForwardSlashes(file), toForwardSlashes(from)),
@@ -45,7 +48,7 @@ export function configFileVolume({ start, node }: ComposeMember): ContainerMount
 
 const BUILD_COMMAND = 'docker compose up -d --build';
 
-/** What else it takes until an edit of a file reaches a service's next container. */
+/** Describes the further steps that it takes for an edit of a file to reach a service's next container. */
 export function describeStepsAfterEdit(file: string, member: ComposeMember, machine: ComposeMachine): Text[] {
   const { service, start } = member;
   const isInContainer = file.startsWith('container:');

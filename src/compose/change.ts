@@ -17,12 +17,14 @@ export type SettingValue = string | ComposeSecret;
 
 export const revealValue = (value: SettingValue): string => (typeof value === 'string' ? value : value.value);
 
-/** What to change about a service, wherever and however that is written. */
+/** A change to a service, independent of where and how the service's files express it. */
 export type ServiceChange = {
   readonly service: ComposeService;
-  /** Set if the change is only described, with what else the user has to do. */
+  /** Set if the change is only described and not patched. It says what else the user has to do. */
   readonly isForUser?: Text | undefined;
-  /** Set if the service then starts what its owner has written for it, which may change any of its settings. */
+  /**
+   * Set if the change makes the service run a command that its owner has written, which may change any of its settings.
+   */
   readonly replacesStart?: true;
 } & (
   | /** Without values, the setting is removed. */
@@ -30,7 +32,10 @@ export type ServiceChange = {
       readonly kind: 'setting';
       readonly name: string;
       readonly values: readonly SettingValue[] | undefined;
-      /** The present first value, if it is a host name that no service can find. All its uses may then change with it. */
+      /**
+       * The present first value, if it is a host name that no service can resolve. All uses of that name may then
+       * change with it.
+       */
       readonly deadHost?: string | undefined;
     }
   | { readonly kind: 'variable'; readonly name: string; readonly value: SettingValue | undefined }
@@ -47,11 +52,14 @@ export type ServiceChange = {
   | { readonly kind: 'localPort'; readonly port: ServicePort }
   /** Adds a word to `redis-cli --cluster create`, or replaces one. */
   | { readonly kind: 'argument'; readonly value: string; readonly replaces?: string }
-  /** Gives it the image `value`, by replacing a part of the present name with `text`. The rest keeps its variables. */
+  /**
+   * Gives the service the image `value`, by replacing a part of the present name with `text`. The rest keeps its
+   * variables.
+   */
   | { readonly kind: 'image'; readonly value: string; readonly chars: TracedText; readonly text: string }
   /** Lets a sentinel run on a copy of its file. */
   | { readonly kind: 'copyFile' }
-  /** Replaces text. It is kept only if its problem is gone afterwards. */
+  /** Replaces text. The change is kept only if its problem is gone afterwards. */
   | { readonly kind: 'rewrite'; readonly span: SourceSpan; readonly text: string; readonly said: Text }
 );
 

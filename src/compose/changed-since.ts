@@ -1,4 +1,4 @@
-/** Tells the user's own changes, which the containers have not seen yet, from faults. */
+/** A change by the user that the containers have not seen yet, as opposed to a mistake. */
 
 import { parseAssignment } from '../core/startup/container';
 import { plainWord, spansOf } from '../core/startup/traced';
@@ -23,7 +23,7 @@ export type UnappliedEdit =
   /** The container got another value for a variable that no file defines. */
   | { readonly kind: 'shell'; readonly variable: string };
 
-/** What a container was created to start. */
+/** Reads the start command with which a member's container was created. */
 function readCreatedStart(
   { service, container, node }: ComposeMember,
   { machine }: ComposeSetup,
@@ -92,7 +92,7 @@ export function findUnappliedEdit(problem: ComposeProblem, setup: ComposeSetup):
   return undefined;
 }
 
-/** A variable that is empty now, and so leaves no word of a setting. */
+/** Finds a variable that is empty, and so leaves no word of a setting. */
 const findUnsetVariable = ({ service }: ComposeMember): string | undefined =>
   [
     ...(service.command ?? []).flatMap(({ chars }) => chars),

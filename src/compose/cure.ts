@@ -1,4 +1,4 @@
-/** Cures one problem after another in copies of the files, and checks them again after each. */
+/** The result of fixing one problem after another in copies of the files, with a new check after each. */
 import { render, type Text, text } from '../core/model/text';
 import { type ComposeProblem, problemKey } from './checks/check-context';
 import type { StartCheck } from './checks/check-start';
@@ -9,17 +9,17 @@ import { type ComposeSetup, type ComposeSources, serviceNameOf } from './setup';
 export interface FixResult {
   readonly draft: PatchDraft;
   readonly check: StartCheck;
-  /** The problems that were cured, including those that only an earlier change has brought to light. */
+  /** The problems that were fixed, including those that only an earlier change has brought to light. */
   readonly fixedProblems: readonly ComposeProblem[];
-  /** By problem: the harm that its changes would have done, and for which they were not made. */
+  /** By problem key: the harm that the problem's changes would have done, which is why they were not made. */
   readonly harms: ReadonlyMap<string, Text>;
-  /** By problem: any other reason why its changes were not made. It completes “because …”. */
+  /** By problem key: any other reason why the problem's changes were not made. The text completes “because …”. */
   readonly obstacles: ReadonlyMap<string, Text>;
   /** The files that an edit would have needed, but that may not be written. */
   readonly unwritableFiles: ReadonlySet<string>;
 }
 
-/** One change may uncover the next, but not without end. */
+/** One change may uncover the next problem, so the number of attempts is limited. */
 const MAX_FIX_ATTEMPTS = 200;
 
 const attemptKey = (problem: ComposeProblem): string =>
@@ -35,11 +35,11 @@ export interface FixOptions {
   readonly checkSetup: (setup: ComposeSetup) => StartCheck;
   /** False for the problems that are to be left alone. */
   readonly mayFix: (problem: ComposeProblem) => boolean;
-  /** Why the files must not become a draft. */
+  /** Returns why a draft must be rejected, or undefined if it is acceptable. */
   readonly findObjection?: (draft: PatchDraft) => Text | undefined;
   /** Whether the problems of one rule are first tried at once, which spares a check for each. */
   readonly inBatches?: boolean;
-  /** Set to learn only whether anything can be cured. */
+  /** Set to learn only whether anything can be fixed. */
   readonly stopsAtFirstFix?: boolean | undefined;
 }
 
@@ -118,7 +118,10 @@ export function fixProblems(
   return { draft, check, fixedProblems, harms, obstacles, unwritableFiles: editor.unwritableFiles };
 }
 
-/** The problems of one rule that come first for their services. The cure of an earlier one may make a later one needless. */
+/**
+ * The problems of one rule that come first for their services. The fix of an earlier problem may make a later fix
+ * needless.
+ */
 const batchOf = ({ rule }: ComposeProblem, untried: readonly ComposeProblem[]): ComposeProblem[] =>
   untried.filter(
     (problem) =>
@@ -127,7 +130,10 @@ const batchOf = ({ rule }: ComposeProblem, untried: readonly ComposeProblem[]): 
       !problem.changes.some(({ replacesStart }) => replacesStart),
   );
 
-/** Connecting a replica, for instance, must not make it lose data. And no mere warning is worth a new error. */
+/**
+ * Finds the harm that a fix would do. Connecting a replica, for instance, must not make it lose data, and fixing a
+ * warning must not cause a new error.
+ */
 function findHarm(
   { changes, isUncertain }: ComposeProblem,
   checkBefore: StartCheck,

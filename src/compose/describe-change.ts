@@ -48,7 +48,7 @@ const membersInBlock = indexMembersBy((member) =>
   wordsOf(member).flatMap(({ outerSpan }) => (outerSpan ? blocksOf(outerSpan) : [])),
 );
 
-/** Whether an edit of that place would also reach a server that is not to get the same change. */
+/** Whether an edit of that span would also reach a server that is not to get the same change. */
 function isSpanShared(
   change: ServiceSettingChange,
   span: SourceSpan,
@@ -107,7 +107,7 @@ function findValueInOtherFile(
 }
 
 /**
- * A change in words, for the user to make.
+ * Describes a change for the user to make.
  * @param allChanges the changes that are described together
  * @param shortenPath shortens the path of a file
  */

@@ -1,4 +1,4 @@
-/** Problems and their cures in words, for running projects and for files alike. */
+/** Describes problems and their fixes, both for running projects and for files. */
 
 import type { ComposePatch } from '../core/model/observed/next-start';
 import { render, type Text, text } from '../core/model/text';
@@ -17,7 +17,7 @@ import { type ComposeSetup, findMember } from './setup';
 export const visibleSpanOf = ({ span, member }: ComposeProblem, machine: ComposeMachine): SourceSpan =>
   span && !span.file.startsWith('container:') && machine.read(span.file) ? span : member.service.span;
 
-/** What the user has to do about alike problems. @param harm what their patch would have done */
+/** Describes what the user has to do about similar problems. @param harm what their patch would have done */
 export function describeManualFix(
   similarProblems: readonly [ComposeProblem, ...ComposeProblem[]],
   setup: ComposeSetup,

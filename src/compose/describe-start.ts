@@ -1,4 +1,4 @@
-/** The next start in words, for every front end. */
+/** Describes the next start, for every front end. */
 import { joinNames } from '../core/model/node-names';
 import type {
   ComposePatch,
@@ -11,7 +11,7 @@ import { groupBy } from '../core/model/util/collections';
 
 export const BACKUP_PROMISE = text('Topology Lab backs that data up before it changes the files.');
 
-/** What qualifies “healthy” and “repaired”; undefined if the next start has no known problem. */
+/** The caveat that goes with “healthy” and “repaired”; undefined if the next start has no known problem. */
 export function describeStartCaveat(nextStart: NextStart | undefined): Text | undefined {
   if (!nextStart || nextStart.problems.length === 0) return undefined;
   return nextStart.problems.some(({ losesData }) => losesData)
@@ -28,7 +28,7 @@ export const UNCHECKED_WITHOUT_COMPOSE: Text = text(
   'whether Compose reads the files the same way (it is not installed)',
 );
 
-/** Says once what holds for several services. */
+/** Merges texts that differ only in the service that they name. */
 export const mergeByService = (texts: readonly Text[]): Text[] =>
   groupBy(texts, (message) =>
     render(typeof message.args[0] === 'string' ? { ...message, args: message.args.with(0, '') } : message),
@@ -54,13 +54,13 @@ export const describeStartObstacle = ({
     ? text('{0}, so it is left as it is.', obstacle)
     : text('The next start was not checked, and no file is changed. {0}.', obstacle));
 
-/** Set if Compose has not checked a patch. */
+/** A caveat if Compose has not checked the patch. */
 export const describePatchCaveat = ({ review }: ComposePatch): Text | undefined =>
   review?.isConfirmed
     ? undefined
     : text('Compose is not installed here, so it has not checked the patched files.');
 
-/** What is left to do once a patch is applied. @param commands `below` if the caller lists them afterwards */
+/** Describes what is left to do once a patch is applied. @param commands `below` if the caller lists them afterwards */
 export function describeStepsAfterPatch(patch: ComposePatch, commands: 'inline' | 'below' = 'inline'): Text {
   const steps = patch.review?.steps ?? [];
   const isUnsafe = patch.result.problems.some(({ losesData }) => losesData);

@@ -47,8 +47,8 @@ function ignoreCommentsIn(file: string, setup: ComposeSetup): IgnoreComment[] {
 }
 
 /**
- * The files with a comment that accepts a rule, above each of some services. On the problem's own line, a comment could
- * become part of a command.
+ * Returns the files with a comment that ignores a rule above each of the services. On the problem's own line, a comment
+ * could become part of a command.
  */
 export function withIgnoreComments(
   setup: ComposeSetup,

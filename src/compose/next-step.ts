@@ -15,7 +15,7 @@ import type { ComposeProject, ComposeService } from './read/model';
 import { dataFolder, keepsFile } from './saved-data';
 import { type ComposeMember, type ComposeSetup, isSentinel, isServer, type ProjectContainer } from './setup';
 
-/** What is known about a project besides its files. */
+/** The facts about a project that its files do not give. */
 export interface ComposeProjectState {
   readonly containers: readonly ProjectContainer[];
   /** The services whose containers `up` would have left alone before the patch, as Compose's own hashes show. */
@@ -25,7 +25,7 @@ export interface ComposeProjectState {
   readonly shape: 'cluster' | 'sentinel' | 'other';
 }
 
-/** A command, but for the words that select the project. */
+/** A command without the arguments that select the project. */
 export interface ProjectCommand {
   readonly program: 'compose' | 'docker';
   readonly args: readonly string[];
@@ -35,7 +35,6 @@ export interface PlannedNextStep extends Omit<PatchRolloutStep, 'folder' | 'comm
   readonly invocations: readonly ProjectCommand[];
 }
 
-/** What happens to the containers of some services. */
 interface ContainerAction {
   readonly kind: 'restart' | 'recreate' | 'down';
   readonly services: ReadonlySet<string>;
@@ -51,7 +50,10 @@ const SURVIVING_STORAGE: Readonly<Record<ContainerAction['kind'], readonly DataR
 /** The keys of a service that can change without Compose replacing its container. */
 const KEYS_WITHOUT_RECREATION = ['depends_on', 'profiles', 'scale', 'build'];
 
-/** Compose copies these into a container when it creates that, and does not notice when they change. */
+/**
+ * Compose copies these keys' contents into a container when it creates the container, and does not notice when they
+ * change.
+ */
 const KEYS_COPIED_AT_CREATION = ['volumes'];
 
 const composeCommand = (...args: string[]): ProjectCommand => ({ program: 'compose', args });
@@ -78,7 +80,7 @@ export function planNextStep(
     state,
   ).planAction();
   if (!action) return undefined;
-  // Beside a master that runs, whatever a stopped node has saved is outdated.
+  // While a master runs, whatever a stopped node has saved is outdated.
   const isSavedDataOutdated = state.shape !== 'cluster' && patch.dataKeeping.some(({ isMaster }) => isMaster);
   const atRisk = isSavedDataOutdated
     ? []
@@ -190,7 +192,7 @@ class StepPlanner {
       composeCommand('stop', ...(this.#includesAllServices(services) ? [] : reconnected)),
       { program: 'docker', args: ['network', 'rm', ...networksToRemove] },
     ];
-    // A stopped container may hold the only copy of some keys, so it is started, but never forced to be new.
+    // A stopped container may hold the only copy of some keys, so it is started, but never forcibly recreated.
     const needingNewVolumes = [...changed].filter((name) => this.#keepsOldFile(name));
     const renewalCommands =
       needingNewVolumes.length > 0
@@ -284,7 +286,7 @@ class StepPlanner {
     return areRunning && this.state.upToDateServices.has(service.name);
   }
 
-  /** A node that does not run, or a service that has failed to create the cluster. */
+  /** Whether the service is a node that does not run, or has failed to create the cluster. */
   #isStoppedOrFailed({ name }: ComposeService): boolean {
     return this.#membersOf(this.after, name).some(({ container, node, start }) =>
       start.kind === 'creator' ? (container?.exitCode ?? 0) !== 0 : node && container?.exitCode !== undefined,
@@ -375,7 +377,10 @@ class StepPlanner {
       .map(({ name }) => name);
   }
 
-  /** A container that uses another's network, processes or volumes is bound to that very container. */
+  /**
+   * Adds the services that share these services' network, processes or volumes, because they are bound to those very
+   * containers.
+   */
   #withSharingServices(names: readonly string[]): Set<string> {
     const allNames = new Set(names);
     for (const name of allNames)

@@ -23,7 +23,7 @@ const passwordsInOptions = (words: readonly Word[]): TracedText[] =>
     return option ? [chars.slice(option.length)] : [];
   });
 
-/** @param monitoredNames the names that the sentinel monitors */
+/** @param monitoredNames the master names that the sentinel monitors */
 function passwordsInDirective({ words }: TracedDirective, monitoredNames: readonly string[]): TracedText[] {
   if (words[0]?.value.toLowerCase() === 'user')
     return words.filter(({ value }) => /^[>#]/.test(value)).map(({ chars }) => chars.slice(1));

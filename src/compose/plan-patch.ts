@@ -20,7 +20,7 @@ import {
 } from './setup';
 
 /**
- * Works out the next start from a setup's files, and the smallest patch that cures its problems.
+ * Works out the next start from a setup's files, and the smallest patch that fixes its problems.
  * @param mayPatch if false, every change is described for the user to make
  * @throws Failure
  */
@@ -150,11 +150,14 @@ function isUnexplained(
     ({ member }) => !isExit || finding.nodes.includes(member.node?.id ?? ''),
   );
   if (relatedProblems.some(({ causes = [] }) => isFindingOfKind(finding, causes))) return false;
-  // What a repair of the servers can cure is checked again after that repair.
+  // An error that a repair of the servers can fix is checked again after that repair.
   return isExit || finding.remedy.kind === 'advice';
 }
 
-/** Refers to errors that are shown beside it, without repeating them. */
+/**
+ * Says that it is unknown whether errors would recur. The errors are shown beside these texts, so the texts do not
+ * repeat them.
+ */
 function describePossibleRecurrence(
   unexplained: readonly Finding[],
   allFindings: readonly Finding[],

@@ -8,23 +8,25 @@ import { type Text, text } from '../core/model/text';
 /** A key of a service in which a variable may be used. */
 export type ServiceKey = 'image' | 'ports' | 'networks' | 'scale' | 'depends_on';
 
-/** What a rule has to know, and so cannot conclude while a variable in it is not set. */
+/** The values that a rule needs. It cannot reach a conclusion while a variable in one of them is not set. */
 export interface RuleNeeds {
-  /** Without these, the rule says nothing. */
+  /** Without these keys, the rule reports nothing. */
   readonly set?: readonly ServiceKey[];
-  /** Without these, it gives no warning and no fix. */
+  /** Without these keys, the rule gives no warning and no fix. */
   readonly toFix?: readonly ServiceKey[];
   /** Set if the variables of other services make no difference. */
   readonly ofOneServer?: true;
-  /** Set if it compares an address with those of all services, and with their ports. */
+  /** Set if the rule compares an address with those of all services, and with their ports. */
   readonly addresses?: true;
 }
 
 export interface LintRuleInfo {
-  /** The highest that it has. An error is only a warning where the files leave a doubt (`isUncertain`). */
+  /** The rule's highest severity. An error is only a warning where the files leave a doubt (`isUncertain`). */
   readonly severity: 'error' | 'warning';
   readonly needs: RuleNeeds;
-  /** What its fix can cost. A fix is only offered, unless it is one of the safe edits in lint/fix-risk.ts. */
+  /**
+   * The possible cost of the rule's fix. A fix is only offered, unless it is one of the safe edits in lint/fix-risk.ts.
+   */
   readonly fix: Text | 'none';
   readonly safeFor?: 'plainCreation';
 }

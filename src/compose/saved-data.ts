@@ -1,4 +1,4 @@
-/** Where a server saves its keys and its cluster, and whether its next container finds them. */
+/** Where a server saves its keys and its cluster state, and whether its next container finds them. */
 
 import { findMountOf as presentMountAt } from '../core/model/config/data-files';
 import { keyCountOf, observedRole } from '../core/model/topology';
@@ -11,7 +11,7 @@ export const isMasterWithKeys = ({ node }: ComposeMember): boolean =>
 export const dataFolder = (member: ServerMember): string =>
   resolveContainerPath(member.start.folder, settingText(member, 'dir') ?? '.');
 
-/** Whether what a server writes to a path now is what its next container finds there. */
+/** Whether the next container of a server will find the file that the server writes to this path. */
 export function keepsFile({ service, node }: ServerMember, path: string): boolean {
   const mount = serviceMountAt(service, path);
   const mounts = node?.evidence?.container?.mounts;
@@ -31,20 +31,20 @@ export function lacksAof(member: ServerMember): boolean {
   return isAofConfigured(member) && isAofOff && keepsFile(member, dataFolder(member));
 }
 
-/** Whether it writes its keys to the files that it would load at its next start. */
+/** Whether the server writes its keys to the files that it would load at its next start. */
 export function savesAtStop(member: ServerMember): boolean {
   const { answer, evidence } = member.node ?? {};
   if (isAofConfigured(member)) return answer?.kind !== 'data' || answer.server.appendOnlyFile;
   return settingText(member, 'save') !== '' && evidence?.config?.persistent !== false;
 }
 
-/** Whether it would start with the keys that it has when it is stopped. */
+/** Whether the server would start with the keys that it has when it is stopped. */
 export const keepsData = (member: ServerMember): boolean =>
   keepsFile(member, dataFolder(member)) && savesAtStop(member);
 
 export const clusterConfigPath = (member: ServerMember): string =>
   resolveContainerPath(dataFolder(member), settingText(member, 'cluster-config-file') ?? 'nodes.conf');
 
-/** Whether its nodes.conf outlasts its container. */
+/** Whether the server's nodes.conf outlasts its container. */
 export const remembersCluster = (member: ServerMember): boolean =>
   keepsFile(member, clusterConfigPath(member));

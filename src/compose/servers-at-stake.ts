@@ -93,7 +93,8 @@ function dataFoldersOf(member: ComposeMember): DataFolder[] {
   const { service } = member;
   const setting = (name: string): string | undefined =>
     isServer(member) ? settingText(member, name) : undefined;
-  // A start that cannot be read may save in any mount. Bitnami's images use the folder `data` in theirs.
+  // A server whose start command cannot be read may save in any mount. Bitnami's images use the folder `data` in their
+  // mount.
   const folders = isServer(member)
     ? [dataFolder(member)]
     : service.mounts.flatMap(({ target, isReadOnly }) => (isReadOnly ? [] : [target, `${target}/data`]));

@@ -27,11 +27,11 @@ export interface ProjectContainer {
   readonly image: ImageDefaults;
   /** The entry point, command and environment with which the container was created. */
   readonly created: Pick<ImageDefaults, 'entrypoint' | 'cmd' | 'env'>;
-  /** When it last read its mounted files, ms since 1970. */
+  /** When the container last read its mounted files, ms since 1970. */
   readonly startedAt: number;
   /** When the image that its next container would get was built, ms since 1970. Read only for services with `build`. */
   readonly builtAt?: number | undefined;
-  /** Undefined unless it has exited. */
+  /** Undefined unless the container has exited. */
   readonly exitCode: number | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface ComposeSources {
   readonly containers: readonly ProjectContainer[];
   readonly nodes: readonly NodeSnapshot[];
   readonly machine: UserFiles;
-  /** By project: what Compose has made of the services that it reads differently than we do. */
+  /** Compose's own reading of the services that it reads differently than we do. */
   readonly resolvedServices: readonly ComposeService[];
 }
 
@@ -48,10 +48,10 @@ export interface ComposeSources {
 export interface ComposeMember {
   readonly service: ComposeService;
   readonly start: ServiceStart;
-  /** Its image, or the one on which that is built. */
+  /** The service's image, or the one on which that is built. */
   readonly baseImage: string;
   readonly container: ProjectContainer | undefined;
-  /** Undefined if it is no node of the topology. */
+  /** Undefined if the member is no node of the topology. */
   readonly node: NodeSnapshot | undefined;
 }
 
@@ -63,7 +63,7 @@ export interface ComposeSetup {
   readonly projects: readonly ComposeProject[];
   /** The members of its services; in a checkout, of every profile. A service that is scaled, or runs several servers, has several. */
   readonly members: readonly ComposeMember[];
-  /** Those that a choice of profiles leaves out, but that another may start beside them. */
+  /** The members that the chosen profiles leave out, but that another profile may start beside them. */
   readonly inactiveMembers?: readonly ComposeMember[];
   readonly machine: UserFiles;
   /** Empty for a file that cannot be read. */
@@ -175,7 +175,7 @@ export const findMember = (
   { project, name }: Pick<ComposeService, 'project' | 'name'>,
 ): ComposeMember | undefined => membersNamed(setup, name).find(({ service }) => service.project === project);
 
-/** Keys that decide what runs, or whom it can reach. */
+/** The keys of a service that decide what it runs, or which hosts it can reach. */
 const DECIDING_KEYS = [
   'build',
   'environment',

@@ -11,9 +11,9 @@ import type { EngineMonitor } from './monitor/engine-monitor';
 import type { EngineSessions } from './monitor/engine-sessions';
 import type { Diagnoser } from './monitor/roles';
 
-/** What use cases need of folders that they may not import. src/features.ts hands it in. */
+/** The functions that use cases need from folders that they may not import. src/features.ts hands them in. */
 export interface Features {
-  /** Runs an operation that may interrupt the user's programs, and adds what it meant for them to the timeline. */
+  /** Runs an operation that may interrupt the user's programs, and adds its impact on them to the activity. */
   observePrograms<T>(
     app: Application,
     topology: TopologySnapshot,
@@ -26,7 +26,7 @@ export interface Features {
   programNames(monitor: EngineMonitor, nodes: readonly NodeSnapshot[]): Promise<(Text | string)[]>;
   /** Undoes the faults of the drills on a topology whose processes died. @returns sentences for the user */
   undoInterruptedDrills(app: Application, topologyId: string, operation: OperationContext): Promise<Text[]>;
-  /** Runs Docker's `verb` through `act`, and records it for the nodes that belong to an exercise. */
+  /** Runs Docker's `verb` through `action`, and records it for the nodes that belong to an exercise. */
   recordExerciseAction<T>(
     monitor: EngineMonitor,
     verb: string,
@@ -35,7 +35,9 @@ export interface Features {
   ): Promise<T>;
   /** Keeps the work of a topology that is or was an exercise, so that it outlives the topology. */
   saveExerciseResult(app: Application, topologyId: string): Promise<void>;
-  /** What `docker compose down` and `up` would make of a topology; undefined unless Compose has started it. */
+  /**
+   * The predicted state of a topology after `docker compose down` and `up`; undefined unless Compose has started it.
+   */
   nextStartOf(
     app: Application,
     examination: Examination,

@@ -16,7 +16,7 @@ const passwords = new Set<string>();
 const ordinaryWords = new Set<string>();
 let mask: ((text: string) => string) | undefined;
 
-/** @param names those of the servers, users and images that go with the passwords */
+/** @param names the names of the servers, users and images that go with the passwords */
 export function rememberPasswords(
   newPasswords: readonly (string | undefined)[],
   names: readonly string[],

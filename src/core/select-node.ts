@@ -24,7 +24,7 @@ export function selectNode(topology: TopologySnapshot, selector?: string): NodeS
 
 /**
  * Finds nodes in order to do something with their containers.
- * @param selectors as for {@link selectNode}; if empty, all that have a container
+ * @param selectors as for {@link selectNode}; if empty, all nodes that have a container
  * @throws Failure
  */
 export function selectContainerNodes(
@@ -40,8 +40,8 @@ export function selectContainerNodes(
 
 /**
  * `unpause master` undoes `pause master`, although another node may be master by now. So a role means a paused node.
- * @returns its name; otherwise what was wanted
- * @throws Failure if several could be meant
+ * @returns the paused node's name; otherwise the selector
+ * @throws Failure if several nodes could be meant
  */
 export function resolvePausedNodeName({ nodes }: TopologySnapshot, selector: string): string {
   if (!isRoleName(selector) || nodes.some(({ name }) => name === selector)) return selector;

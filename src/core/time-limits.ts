@@ -15,7 +15,6 @@ const MIN_SCALE = 1;
 
 const MAX_SCALE = 10;
 
-/** ms */
 const DEFAULT_TIMEOUTS_MS = {
   /** A TCP connection. Without a reply, the kernel would only retry after a second; a new attempt is faster. */
   connect: 1000,
@@ -39,11 +38,14 @@ const DEFAULT_TIMEOUTS_MS = {
   composeConfig: 15_000,
   /** The reply that shows whether an engine is there. */
   engineCheck: 10_000,
-  /** The same from an engine on this machine: Docker Desktop stops its virtual machine when idle, and starts it on demand. */
+  /**
+   * Like `engineCheck`, for an engine on this machine: Docker Desktop stops its virtual machine when idle, and starts
+   * it on demand.
+   */
   engineWaking: 30_000,
   /** A request to Kubernetes. */
   kubernetes: 8000,
-  /** One for which a plugin may ask the user to log in, for example in a browser. */
+  /** A request to Kubernetes for which a plugin may ask the user to log in, for example in a browser. */
   kubernetesLogin: 180_000,
   /** An ordinary request to an engine. */
   engine: 30_000,
@@ -78,7 +80,10 @@ export function setTimeoutScale(value: unknown, source: string): void {
   scale = parseScale(value, source);
 }
 
-/** Takes the factor from {@link TIMEOUT_SCALE_VARIABLE}, which is also where it comes from if nobody sets it. @throws Failure */
+/**
+ * Takes the factor from {@link TIMEOUT_SCALE_VARIABLE}, which is also where it comes from if nobody sets it.
+ * @throws Failure
+ */
 export function setTimeoutScaleFromEnvironment(): void {
   scale = scaleInEnvironment();
 }
@@ -96,7 +101,7 @@ function parseScale(value: unknown, source: string): number {
   );
 }
 
-/** If a timer fires this late, our own process was not running or the machine slept. ms */
+/** If a timer fires this late, our own process was not running or the machine slept. */
 const TIMER_TOLERANCE_MS = 1000;
 
 /**
@@ -122,7 +127,10 @@ export function startTimeout(milliseconds: number, onTimeout: () => void): () =>
   };
 }
 
-/** Like `AbortSignal.timeout`, with the patience of {@link startTimeout}. The timer ends when `run` does. */
+/**
+ * Like `AbortSignal.timeout`, but tolerates our own delays as {@link startTimeout} does. The timer ends when `run`
+ * does.
+ */
 export async function withTimeout<T>(
   milliseconds: number,
   run: (timeout: AbortSignal) => Promise<T>,

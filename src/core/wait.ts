@@ -5,17 +5,16 @@ import { Cancelled } from './model/failure';
 import { Backoff } from './model/util/backoff';
 
 export interface PollOptions {
-  /** ms */
   readonly timeoutMs: number;
-  /** The pause between two looks. ms */
+  /** The pause between two checks. */
   readonly everyMs: number;
   /** Ends a pause with Cancelled. */
   readonly signal?: AbortSignal;
 }
 
 /**
- * Looks at once, and again until it finds what is awaited or a look ends after the deadline.
- * @returns what the last look found, awaited or not
+ * Calls `check` at once, and again until its result is the awaited one or a call ends after the deadline.
+ * @returns the last result, awaited or not
  */
 export async function poll<T>(
   check: () => T | Promise<T>,
@@ -52,7 +51,10 @@ export async function retry<T>(
   }
 }
 
-/** Listens again, after a pause, whenever a connection has ended. Never rejects: errors go to `onTrouble`, and it ends with the signal. */
+/**
+ * Listens again, after a pause, whenever a connection has ended. Never rejects: errors go to `onError`, and it ends
+ * with the signal.
+ */
 export async function keepListening(
   listen: (onConnected: () => void) => Promise<void>,
   onError: (error: unknown) => void,

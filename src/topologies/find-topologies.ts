@@ -20,7 +20,7 @@ export async function listTopologies({ sessions }: Application): Promise<readonl
 
 /**
  * Finds a topology on any engine, and queries its nodes. Changes nothing.
- * @param nameOrId its name or id; undefined for the only one
+ * @param nameOrId undefined for the only topology
  * @throws Failure that lists the existing ones
  */
 export async function readTopology(
@@ -31,9 +31,9 @@ export async function readTopology(
 }
 
 /**
- * Like {@link readTopology}, for callers that may change it: first undoes the faults that interrupted drills left behind,
- * and the temporary changes of any interrupted operation.
- * @param onRemark is told what was undone
+ * Like {@link readTopology}, for callers that may change it: first undoes the faults that interrupted drills left
+ * behind, and the temporary changes of any interrupted operation.
+ * @param onRemark is called with each thing that was undone
  * @throws Failure, Cancelled
  */
 export async function openTopology(
@@ -53,7 +53,7 @@ export async function openTopology(
 export const queryTopology = (app: Application, id: string): Promise<TopologySnapshot> =>
   app.forId(id).monitor.query(id);
 
-/** Says that the list may be incomplete; undefined if all containers have been examined. */
+/** A warning that the list may be incomplete; undefined if all containers have been examined. */
 export const unfinishedDiscoveryWarning = ({ all }: Application['sessions']): Text | undefined =>
   all.some(({ monitor }) => monitor.discovery.busy)
     ? text('Some containers could not be examined in time, so topologies may be missing. Try again.')
@@ -75,17 +75,19 @@ async function findTopologyId({ sessions }: Application, nameOrId: string | unde
   );
 }
 
-/** A name is that of a stopped container which is part of no topology. */
+/** The given name belongs to a stopped container that is part of no topology. */
 export class StoppedContainer extends Failure {}
 
-/** A topology that has a node of some name. */
+/** A topology that has a node with a given name. */
 export interface NodeOwner {
   readonly topology: TopologySnapshot;
-  /** What a command has to call it: its name, or its id if that name means another one. */
+  /**
+   * The name by which a command has to refer to the topology: its name, or its id if that name means another topology.
+   */
   readonly name: string;
 }
 
-/** A name is that of a node, in one topology or in several. */
+/** The given name belongs to a node, in one topology or in several. */
 export class NodeInsteadOfTopology extends Failure {
   constructor(
     nameOrId: string,
@@ -110,7 +112,10 @@ const findNodeOwners = (sessions: Application['sessions'], nodeName: string): No
     return { topology, name: topologyNamed(sessions, name)?.topology.id === id ? name : id };
   });
 
-/** Where a node of this name is; undefined if there is none, or if it is not certain to be the only one. */
+/**
+ * The failure that names the topologies with a node of this name; undefined if there is none, or if it is not certain
+ * to be the only one.
+ */
 function nodeInsteadOfTopologyFailure(
   sessions: Application['sessions'],
   nameOrId: string,

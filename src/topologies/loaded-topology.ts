@@ -7,7 +7,7 @@ import { findNodeByName } from '../core/model/topology';
 import { loadingNodesFor, waitForLoading } from './nodes/await-loading';
 
 /**
- * Waits for the nodes that are loading their data, if an activity needs them.
+ * Waits for the nodes that are loading their data, if an action needs them.
  * @param except the name of a node that is to be removed. All others are then waited for
  * @throws Failure, Cancelled
  */

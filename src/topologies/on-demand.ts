@@ -1,4 +1,4 @@
-// What every command may need, and hardly any does. One import() for all of it keeps the bundler from splitting the rest
+// The code that any command may need, but few do. One import() for all of it keeps the bundler from splitting the rest
 // into many small files.
 
 export { importIntoTopology } from './backup/backup';

@@ -1,14 +1,17 @@
 import { LossRefused, type OperationContext } from '../core/model/operation-context';
 import type { Text } from '../core/model/text';
 
-/** What a user reads before agreeing to a change. */
+/** The text that a user reads before agreeing to a change. */
 export interface Confirmation {
   readonly title: Text;
   /** The consequences, one sentence each. */
   readonly remarks: readonly Text[];
-  /** What will be done, line by line. */
+  /** The steps that will be done, line by line. */
   readonly lines: readonly Text[];
-  /** What a dialog shows until the user asks for details: a sentence or two, and every loss. By default, the remarks. */
+  /**
+   * The text that a dialog shows until the user asks for details: a sentence or two, and every loss. By default, the
+   * remarks.
+   */
   readonly brief?: readonly Text[];
 }
 

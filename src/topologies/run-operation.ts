@@ -30,7 +30,7 @@ interface OperationOutcome {
 interface OperationOptions<T> {
   /** Shown to anyone who tries to start another operation on the topology. */
   readonly doing: Text;
-  /** What it does on purpose, which views then show as `doing`. Without them, it explains no symptom. */
+  /** The operation's intended effects, which views then show as `doing`. Without them, it explains no symptom. */
   readonly effects?: OperationEffects | undefined;
   /** For an operation that also returns when it was canceled. */
   readonly hasSucceeded?: (result: T) => boolean;
@@ -39,15 +39,15 @@ interface OperationOptions<T> {
    * time, and for operations that only read. With `ifNeeded`, the operation gets `withLock`, and decides itself.
    */
   readonly exclusive?: boolean | 'ifNeeded';
-  /** Set if it starts servers, which then know nothing of what their modules were told before. */
+  /** Set if the operation starts servers, whose modules then lack the settings that they were sent before. */
   readonly startsNodes?: boolean;
   /** True if it leaves nothing in the topology that the user would miss, so that runs may still reuse or remove it. */
   readonly leavesNothing?: boolean;
   /** Set if it may lock a topology that is partitioned. So may removals, and operations that leave nothing. */
   readonly duringPartition?: boolean;
   /**
-   * The timeline entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
-   * to the timeline itself.
+   * The activity entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
+   * to the activity itself.
    */
   readonly entry?: Omit<OperationStart, 'what'> & {
     readonly describeOutcome: (result: T) => OperationOutcome;
@@ -58,7 +58,7 @@ interface OperationOptions<T> {
  * Runs an operation on a topology. The editor, the API and the assistant tools all lock here and the operations
  * themselves never do, so operations can call each other freely. A topology that a run has left behind becomes an
  * ordinary one first, unless the operation leaves nothing there.
- * @throws Failure if another operation holds the topology; what `act` throws
+ * @throws Failure if another operation holds the topology; what `action` throws
  */
 export async function runOperation<O extends OperationContext, T>(
   app: Application,
@@ -77,7 +77,7 @@ export async function runOperation<O extends OperationContext, T>(
   action: (operation: O) => Promise<T>,
 ): Promise<T> {
   const { locks, monitor, activity } = app;
-  // Also those that take no lock.
+  // This also applies to operations that take no lock.
   if (isReadOnly(topology)) throw readOnlyFailure();
   if (!leavesNothing) await makeTopologyPermanent(app, topology, operation);
   const runTracked = async (context: O): Promise<T> => {
@@ -189,7 +189,7 @@ export async function runOperation<O extends OperationContext, T>(
 /** How long an operation waits for another of its kind, in ms. */
 const SAME_KIND_WAIT_TIMEOUT_MS = 120_000;
 
-/** Runs `act` as an entry of the timeline that collects the engine events meanwhile and ends with the outcome. */
+/** Runs `action` as an activity entry that collects the engine events meanwhile and ends with the outcome. */
 async function runAsActivityEntry<T>(
   activity: ActivityLogs,
   topologyId: string,
@@ -220,7 +220,7 @@ export const outcomeWithRemarks =
       : { severity: 'good', what: successMessage };
   };
 
-/** The timeline's description of an operation that failed or was canceled. */
+/** The activity's description of an operation that failed or was canceled. */
 export function failedOutcome(doing: Text, error: unknown): OperationOutcome {
   if (error instanceof Cancelled) return { severity: 'info', what: text('{0}: canceled', doing) };
   if (!(error instanceof Failure))

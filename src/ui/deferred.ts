@@ -1,4 +1,5 @@
-// What activation does without. One import() for all of it keeps the bundler from splitting it into many small files.
+// The modules that activation does not need. One import() for all of them keeps the bundler from splitting them into
+// many small files.
 
 export { apiCalls } from '../api/acts';
 export { TOOLS } from '../api/tools';

@@ -12,7 +12,7 @@ const formatCompletions = (names: readonly string[]): string =>
     ' · ',
   );
 
-/** The nodes through which repeated Tabs move. It counts only while the input has one of their lines. */
+/** The completions through which repeated Tabs move. They count only while the input has one of their lines. */
 let tabCycle: readonly NodeCompletion[] = [];
 
 /**

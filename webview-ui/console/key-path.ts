@@ -27,7 +27,9 @@ function stopPositions({ stops }: KeyPath): number[] {
   return stops.map((_, i) => Math.min(i, redirections + 1) + 1);
 }
 
-/** "user:1 · slot 10778 → a-7002 has the key → a-7003 has a copy". The reply has told of redirections already. */
+/**
+ * "user:1 · slot 10778 → a-7002 has the key → a-7003 has a copy". Redirections are left out, as the reply shows them.
+ */
 export function describeKeyPath(path: KeyPath): string {
   const stops = path.stops
     .filter(({ seen }) => seen !== 'redirected')

@@ -78,7 +78,7 @@ export const consoleLog = memo(
     ),
 );
 
-/** Only so many entries have buttons in the tab order. */
+/** Only this many entries have buttons in the tab order. */
 const RECENT_ENTRY_COUNT = 6;
 
 /** Names and readings are attributes that the style sheet shows, so that copying yields the reply as it is. */

@@ -17,7 +17,7 @@ import type { PastedTextContext } from './pasted-text';
 import { PasteController } from './pasting';
 import { type LineOutcome, NodeQueues, type QueuedLine } from './queues';
 
-/** How long the diagram shows the way of a key, which says nothing about the present. ms */
+/** How long the diagram shows the path of a key, which says nothing about the present. ms */
 const KEY_MARK_DURATION_MS = 30_000;
 
 /** Changes of the input within this interval reach the extension together, ms. */
@@ -110,8 +110,8 @@ export class ConsoleModel {
   }
 
   /**
-   * Whether the console may change its node unasked. Nothing may have been begun for the present one, and a command must mean
-   * the same on both. Until the replay, neither is known.
+   * Whether the console may change its node by itself. No input may have been begun for the present node, and a command
+   * must mean the same on both. Until the replay, neither is known.
    */
   canSwitchNode(from: NodeSnapshot, to: NodeSnapshot): boolean {
     const isIdle =

@@ -26,7 +26,7 @@ export const multipleMastersWarning = ({ masters }: PasteReview): Child =>
     ),
   );
 
-/** Stands below the log while the run waits for the user. */
+/** The panel below the log while the run waits for the user. */
 export function pastePause(pause: ReachedPause, review: PasteReview, scene: PageScene): VNode {
   const { paste } = scene.console;
   const { state, node, action, isMismatch, instead } = pause;

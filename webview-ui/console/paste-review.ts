@@ -129,7 +129,7 @@ const tooLargeWarning = (): VNode =>
     ),
   );
 
-/** Stands first, so that nobody runs the rest in the belief that it builds the tutorial's topology. */
+/** This warning comes first, so that nobody runs the rest in the belief that it builds the tutorial's topology. */
 function missingWiringWarning(leftOut: readonly LeftOutLine[]): Child {
   const lines = leftOut.filter(({ matters }) => matters);
   return (
@@ -268,7 +268,10 @@ function leftOutReasonLabel(why: LeftOutLine['why']): string {
   }
 }
 
-/** These would have done something, so they are shown at once. The others are folded. */
+/**
+ * Lines that were left out for these reasons would have done something, so they are shown at once. The others are
+ * folded.
+ */
 const NOTABLE_REASONS: readonly LeftOutLine['why'][] = ['config', 'shell', 'mode', 'variable', 'quote'];
 
 const leftOutList = memo((lines: readonly LeftOutLine[], showsAll: boolean): Child => {

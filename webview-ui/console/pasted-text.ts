@@ -22,7 +22,7 @@ export interface PasteReview extends PastePlan {
   readonly leftOut: readonly LeftOutLine[];
   /** The commands that would run now. */
   readonly ticked: readonly PlannedCommand[];
-  /** Those behind the pause. */
+  /** The commands after the pause. */
   readonly afterPause: readonly PlannedCommand[];
   readonly paste: Paste;
 }
@@ -104,7 +104,7 @@ export class PastedText {
     this.progress = { ...this.progress, ticks };
   }
 
-  /** What is left, as text that can be pasted again. @param runningIds the commands to leave out */
+  /** The remaining commands, as text that can be pasted again. @param runningIds the commands to leave out */
   remainingText({ ticked, afterPause, pause, paste }: PasteReview, runningIds: ReadonlySet<string>): string {
     const pauses = paste.interruptions.flatMap(({ action, before }, i) => {
       if (this.progress.done.has(pauseId(i)) || action === 'wait') return [];

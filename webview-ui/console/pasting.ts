@@ -7,7 +7,7 @@ import { type PastePause, type PauseState, pauseState } from '../../src/learn/pa
 import { PastedText, type PastedTextContext, type PasteReview } from './pasted-text';
 import type { LineOutcome } from './queues';
 
-/** What pasting needs of the console. */
+/** The parts of the console that a paste needs. */
 export interface PasteHost {
   /** Undefined before the console is drawn. */
   pasteContext(): PastedTextContext | undefined;
@@ -29,7 +29,7 @@ export class PasteController {
   private isStopping = false;
   /** The commands of this run that were sent. They leave the plan when it ends, so that it is not made anew for each. */
   private readonly sentIds = new Set<string>();
-  /** That of the pause's node before the user acts on it. */
+  /** The run id of the pause's node before the user acts on it. */
   private runIdAtPause: string | undefined;
 
   constructor(private readonly host: PasteHost) {}

@@ -34,13 +34,15 @@ import { shardTiles } from './tiles';
 /** Minimum width of a shard's card, px. Narrower cards would cut off every node's name. */
 const MIN_CARD_WIDTH = 132;
 
-/** The same in several rows, where nothing is gained by narrow cards, and figures would need two lines each. */
+/**
+ * The minimum width in several rows, where nothing is gained by narrow cards, and figures would need two lines each.
+ */
 const MIN_WRAPPED_CARD_WIDTH = 170;
 
 /** The cards of an exercise must all fit beside the side panel of a small window. */
 const MIN_EXERCISE_CARD_WIDTH = 116;
 
-/** So many shards keep their single row, and with it their bands, in any but the narrowest window. */
+/** Up to this many shards keep their single row, and with it their bands, in any but the narrowest window. */
 const MAX_SINGLE_ROW_SHARDS = 4;
 const MIN_SINGLE_ROW_CARD_WIDTH = 94;
 

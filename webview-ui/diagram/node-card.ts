@@ -251,7 +251,7 @@ function figureLines(node: NodeSnapshot, scene: PageScene): CardLines {
   ];
 }
 
-/** What is known of a node that is not responding: how its container exited, or the reason. */
+/** The line for a node that is not responding: how its container exited, or the reason. */
 function unreachableLine({ container, answer }: NodeSnapshot, sentence: string): readonly Child[] {
   const code = containerExitCode(container);
   if (answer.kind !== 'unreachable') return [code === undefined ? sentence : t('exit code {0}', code)];

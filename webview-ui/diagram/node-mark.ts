@@ -13,7 +13,7 @@ import { type Child, el, type VNode } from '../rendering/elements';
 import type { PageScene } from '../state/scene';
 import { type IconName, icon } from '../widgets/icons';
 
-/** After any other reason, something has replied. */
+/** The reasons for which nothing has replied. */
 const NO_REPLY_REASONS: readonly UnreachableReason[] = ['timeout', 'refused', 'route', 'cutOff'];
 
 /** Whether a node serves nobody. One that only turns us away is not down. */

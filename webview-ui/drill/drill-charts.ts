@@ -18,7 +18,10 @@ type TimeScale = (ms: number) => number;
 
 const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 
-/** Shows that a program works again, even if the drill ended right then. ms */
+/**
+ * The time after an interruption that is drawn to show that a program works again, even if the drill ended right then.
+ * ms
+ */
 const TRAILING_DURATION_MS = 1000;
 
 /** A time axis that is long enough for all these drills. */

@@ -53,7 +53,7 @@ export function programFixesSection(
   );
 }
 
-/** What an event meant for the user's programs; shown instead of the diagram. */
+/** The report on how an event affected the user's programs; shown instead of the diagram. */
 export function programsReport(report: ProgramsReport, scene: PageScene): VNode {
   const { at, cause, shape, programs } = report;
   return el(
@@ -75,7 +75,7 @@ export function programsReport(report: ProgramsReport, scene: PageScene): VNode 
   );
 }
 
-/** What a failure, a failover or a migration meant for the user's programs. */
+/** A table of how a failure, a failover or a migration affected the user's programs. */
 export function programsTable(programs: readonly ProgramImpact[], note?: Text): VNode {
   const { head, rows } = programTable(programs);
   return el(

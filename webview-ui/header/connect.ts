@@ -35,7 +35,7 @@ function caption({ snapshot, access }: PageScene): Child[] {
   ];
 }
 
-/** What a client needs to connect. */
+/** The cell with the addresses that a client needs to connect. */
 export function connectCell(scene: PageScene): Child {
   const { snapshot, pageActions } = scene;
   const publishedPorts = entryNodes(scene).flatMap(

@@ -23,7 +23,10 @@ export function exerciseSentence({ snapshot, health, findings }: PageScene): str
   return localize(text('{0}: {1}', progress, exerciseTextOf(exercise, step.title)));
 }
 
-/** What the current built-in step asks for. It replaces the header's figures, unless the header has to explain why nothing works. */
+/**
+ * The task of the current built-in step. It replaces the header's figures, unless the header has to explain why nothing
+ * works.
+ */
 export function taskInHeader({ snapshot, outage, engineProblem }: PageScene): string | undefined {
   const { exercise } = snapshot;
   if (!exercise || !currentBuiltInStep(snapshot) || outage || engineProblem || isStopped(snapshot))

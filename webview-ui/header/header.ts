@@ -369,7 +369,7 @@ function figures(scene: PageScene): VNode {
     summed.reduce((total, { server }) => total + read(server), 0);
   const memories = answers.flatMap(({ server }) => server.usedMemory ?? []);
   const lags = responding.flatMap(({ node }) => lagBytes(node, snapshot) ?? []);
-  // One that its master does not list has no known lag, and may be far behind.
+  // A replica that its master does not list has no known lag, and may be far behind.
   const replicaCount = answers.filter(({ replication }) => replication.role === 'replica').length;
   const lagCoverage = lags.length < replicaCount ? t('{0} of {1} replicas', lags.length, replicaCount) : '';
   return el(

@@ -5,13 +5,12 @@ import { withUnbreakableNames } from '../widgets/whole-names';
 /** The topology's overall state. `outage`: clients are affected, the only reason for a red header. */
 export type HeaderTone = 'ok' | 'warning' | 'error' | 'outage' | 'busy' | 'off';
 
-/** What the header says. */
 export interface HeaderContent {
   readonly tone: HeaderTone;
   /** Replaces the icon of the tone. */
   readonly iconName?: IconName;
   readonly sentence: string;
-  /** The full text if `says` is shortened. */
+  /** The full text if `sentence` is shortened. */
   readonly title?: string;
   readonly aside?: readonly Child[];
   readonly cells: VNode;

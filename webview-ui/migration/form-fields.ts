@@ -14,7 +14,7 @@ import {
 } from './draft';
 import { checkbox, fieldGroup, labeledField, masterSelect, radioGroup, textField } from './fields';
 
-/** The controls of a form. `changed` is called after each change of the draft. */
+/** The controls of a form. `onChange` is called after each change of the draft. */
 export function formFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
   switch (draft.form) {
     case 'reshard':
@@ -158,7 +158,6 @@ function keyFields(draft: FormDraft, masters: Masters, onChange: () => void): re
   ];
 }
 
-/** The target. */
 function targetField(draft: FormDraft, masters: Masters, onChange: () => void): Child {
   const onSelect = (id: string) => {
     draft.target = id;

@@ -8,7 +8,7 @@ const OPEN_SLOT_GRACE_MS = 2500;
 const STALL_TIMEOUT_MS = 10_000;
 
 /**
- * What open slots mean if this window runs no migration. `moving`: someone else is moving them, because they keep
+ * The meaning of open slots if this window runs no migration. `moving`: someone else is moving them, because they keep
  * changing. `left`: they have not changed for a long time. `unknown`: they have not been observed for long enough.
  */
 export type OpenSlotsState = 'none' | 'unknown' | 'moving' | 'left';

@@ -109,7 +109,7 @@ function migrationStateLabel({ state, current }: MigrationProgress): string {
 
 const MAX_MOVES = 6;
 
-/** The moves in progress and what the user should know about them, for the activity. */
+/** The activity's item for the moves in progress, with their remarks. */
 export function runningMigrationItem({ migration, snapshot }: PageScene): Child {
   const { progress } = migration;
   if (!progress) return undefined;

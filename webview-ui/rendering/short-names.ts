@@ -3,12 +3,12 @@ import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import { type Child, el, type VNode } from './elements';
 import { memo } from './memo';
 
-/** What is typed or was replied stays as it is, and an option cannot have elements in it. */
+/** Typed text and replies stay as they are, and an option cannot have elements in it. */
 const VERBATIM_TAG_PATTERN = /^(code|pre|textarea|select|vscode-dropdown)$/;
 const isVerbatim = ({ tag, svg, attributes }: VNode): boolean =>
   svg || VERBATIM_TAG_PATTERN.test(tag) || 'data-verbatim' in attributes;
 
-/** There, a node's name is that of its container. */
+/** In such a command, a node's name is that of its container. */
 const CONTAINER_COMMAND_PATTERN = /\b(docker|kubectl) [a-z]/;
 
 /** Equal descriptions yield equal results, so that patch.ts can still skip them. */

@@ -58,7 +58,7 @@ export function expandRecentTakeover({ events, asOf }: PageScene): void {
 }
 
 /**
- * The timeline, newest first, after any failovers and migration in progress.
+ * The activity, newest first, after any failovers and migration in progress.
  * @param hasSpaceBelow whether the steps of the current or latest failover go below the diagram
  */
 export function activityPanel(scene: PageScene, hasSpaceBelow: boolean): readonly Child[] {

@@ -157,7 +157,7 @@ function replicationFacts(node: NodeSnapshot, { replication }: DataNodeAnswer, s
   ];
 }
 
-/** s */
+/** The default of repl-backlog-ttl, in seconds. */
 const DEFAULT_BACKLOG_TTL_SECONDS = 3600;
 
 /** How long a replica may be offline and still resume replication without a full copy. */

@@ -30,7 +30,7 @@ export interface ReplicaFigures {
   readonly maxLagBytes: number | undefined;
   /** Seconds since it was last heard from. */
   readonly silentSeconds: number | undefined;
-  /** What it would receive if it reconnected now. */
+  /** The kind of synchronization that the replica would get if it reconnected now. */
   readonly resumption: ResyncKind | undefined;
 }
 

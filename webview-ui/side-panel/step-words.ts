@@ -15,7 +15,7 @@ import { withUnbreakableNames } from '../widgets/whole-names';
 export const localizePlanText = ({ snapshot }: PageScene, planText: LocalizedString): string =>
   localize(localizedStringToText(planText, notesOf(snapshot.exercise ?? {}, 'start')[0]?.names));
 
-/** The same as a paragraph, which keeps its line breaks. */
+/** A text of the plan as a paragraph, which keeps its line breaks. */
 export const planParagraph = (
   scene: PageScene,
   key: string,
@@ -34,7 +34,7 @@ const describeNodes = ({ snapshot }: PageScene, targets: NodeSelector): string =
     }),
   );
 
-/** What an action will do; nothing for one that only waits. */
+/** A list item that says what an action will do; nothing for an action that only waits. */
 export function actionItem(scene: PageScene, action: ExerciseAction): VNode | undefined {
   if ('wait' in action) return undefined;
   if (!('on' in action)) return el('li', {}, t('Heal the partition'));

@@ -57,7 +57,7 @@ export const findingNotices = (
       ),
     );
 
-/** What keeps the step from being ticked, and what to try. */
+/** The paragraphs that say why the step is not ticked, and what to try. */
 function feedback(scene: PageScene, step: BuiltInStepId): VNode[] {
   const missing = [...futileMeetShortcomings(scene, step), ...findShortcomings(step, scene.snapshot)];
   if (missing.length === 0)

@@ -6,7 +6,7 @@ import { isEventText, storedEventText } from '../../src/core/stored/event-texts'
 /** The most entries kept, in case the extension ever sends more than it keeps itself. */
 const MAX_ENTRIES = 2000;
 
-/** Timeline entries, newest first. */
+/** Activity entries, newest first. */
 export type ActivityEntries = readonly ActivityEntry[];
 
 export function sortEntries(entries: ActivityEntries): ActivityEntries {
@@ -44,7 +44,7 @@ export const reportsSuccess = (events: ActivityEntries, { changed }: ActivityCha
 const withoutReason = (what: Text): Text =>
   isEventText(what, ['aborts']) ? storedEventText('failoverAborted', what.args[0] ?? '') : what;
 
-/** What happened, without the reasons that a learner is meant to find. */
+/** The entries without the reasons that a learner is meant to find. */
 export const withoutCauses = memoizeByObject(
   (events: ActivityEntries): ActivityEntries =>
     events.map(({ details: _, ...entry }) => ({

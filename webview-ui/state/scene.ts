@@ -68,13 +68,13 @@ export interface PageScene {
   readonly healthOf: (node: NodeSnapshot) => Health;
   /** What clients currently cannot do; undefined if they are not affected. */
   readonly outage: Outage | undefined;
-  /** Those of the last five minutes. */
+  /** The outages of the last five minutes. */
   readonly outages: readonly OutagePeriod[];
   readonly engineName: string;
   /** Whether the servers use TLS. */
   readonly tls: boolean;
   readonly asOf: number;
-  /** Why the engine is not responding, which means that all of this is stale; undefined if it is. */
+  /** Why the engine is not responding, which means that all of this is stale; undefined while it responds. */
   readonly engineProblem: Text | undefined;
   readonly history: NodeHistory;
   readonly events: ActivityEntries;
@@ -94,7 +94,7 @@ export interface PageScene {
   readonly asTable: boolean;
   /** The drill whose report is shown instead of everything else. */
   readonly drill: DrillReport | undefined;
-  /** The same for a report on the user's programs. */
+  /** The report on the user's programs that is shown instead of everything else. */
   readonly programs: ProgramsReport | undefined;
   /** The node whose details the side panel shows. */
   readonly selected: NodeSnapshot | undefined;
@@ -107,7 +107,7 @@ export interface PageScene {
   readonly pageActions: PageActions;
 }
 
-/** What the parts of the page can trigger. */
+/** The actions that the parts of the page can trigger. */
 export interface PageActions {
   readonly showInSidePanel: (sidePanel: SidePanelView) => void;
   /** Opens the activity at an entry. */

@@ -1,4 +1,4 @@
-/** What the side panel beside the diagram shows. */
+/** The content of the side panel beside the diagram. */
 export type SidePanelView =
   | { readonly kind: 'activity' }
   | { readonly kind: 'findings' }

@@ -8,7 +8,7 @@ interface LossAction {
   readonly run: () => void;
 }
 
-/** What leads from a loss to its writes and its keys. Without a backup, nothing has them any more. */
+/** The actions that lead from a loss to its writes and its keys. Without a backup, those no longer exist anywhere. */
 export function lossActions({ id: loss, lostData }: ActivityEntry, pageActions: PageActions): LossAction[] {
   if (!lostData || backupNameOf(lostData) === undefined) return [];
   const isListed = lostData.kind === 'discarded' && lostData.listedAfter !== undefined;

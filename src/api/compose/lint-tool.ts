@@ -15,7 +15,7 @@ export const lintTool: AssistantTool = defineReadingTool(
   'lint',
   ({ path }) => text('Reading {0}', path),
   async (app, { path, files = [], envFiles = [], profiles, ignore = [] }, { operation, translate }) => {
-    // What a project's files name would reach the assistant, wherever on this machine it is.
+    // The content of any file that a project refers to would reach the assistant, wherever on this machine it is.
     if (app.isTrusted?.() === false)
       throw new Failure(text('Compose files are read only in a trusted workspace'));
     // An editor's working folder is not the workspace.

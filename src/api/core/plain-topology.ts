@@ -18,7 +18,8 @@ import type { RepairOutcome } from '../../diagnosis/repair/repair';
 import type { FailoverOutcome } from '../../topologies/failover/failover-plan';
 import type { ReshardOutcome } from '../../topologies/slots/migration';
 
-// What other programs get, through the extension's API and the command line's JSON: stable when our own types change.
+// Converts our model to the plain data that other programs get through the extension's API and the command line's JSON.
+// It stays stable when our own types change.
 
 export function plainTopology(
   topology: TopologySnapshot,
@@ -133,7 +134,8 @@ const plainVerdict = ({ answer, reason, cure }: AccessVerdict, translate: Transl
 
 export function plainAccess(access: ClientAccess, translate?: Translate) {
   const { machine, host, remote } = access;
-  // A yes for this machine has as its limit that others, to which the ports are published, are sent astray.
+  // If this machine can connect but other machines, to which the ports are published, are sent astray, that is reported
+  // as the limit of the yes.
   const isLimited = host.answer === 'yes' && !host.reason && remote.answer === 'no' && !remote.isIntended;
   const limit = isLimited && { reason: describeClientAccess(access, 'remote'), cure: remote.cure };
   return {

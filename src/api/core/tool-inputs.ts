@@ -161,8 +161,8 @@ export function inputSchemaOf(name: ToolName): InputSchema {
 }
 
 /**
- * Validates what an assistant sent.
- * @returns also what became of the arguments that the tool does not know
+ * Validates the input that an assistant sent.
+ * @returns the input, and notes on the arguments that the tool does not know
  * @throws Failure that names every wrong field
  */
 export function readToolInput<Name extends ToolName>(
@@ -190,7 +190,7 @@ export const parseToolInput = <Name extends ToolName>(
   rawInput: object | undefined,
 ): ToolInput<Name> => readToolInput(name, rawInput).input;
 
-/** For the assistant, and so in English. */
+/** Describes an issue for the assistant, and so in English. */
 function describeIssue(issue: z.core.$ZodIssue): string {
   const field = `“${issue.path.join('.')}”`;
   if (issue.input === undefined) return `${field} is missing`;

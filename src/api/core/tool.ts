@@ -13,8 +13,8 @@ export interface AssistantTool {
   /** Shown while the tool runs. */
   progressMessage(input: object): Text;
   /**
-   * Asked before anything is changed; tools without it only read. Returns undefined if there is nothing to do, and
-   * `act` then explains why.
+   * Returns the question to ask before anything is changed; tools without this method only read. Returns undefined if
+   * there is nothing to do, and `invoke` then explains why.
    */
   confirm?(app: Application, input: object): Promise<Confirmation | undefined>;
   /** Whether `confirm` has returned a plan for this input that has not been carried out. */
@@ -23,7 +23,7 @@ export interface AssistantTool {
   invoke(app: Application, input: object, call: ToolCallContext): Promise<string>;
 }
 
-/** What a tool's work gets from whoever calls it. */
+/** The context that a tool gets from its caller. */
 export interface ToolCallContext {
   readonly operation: OperationContext;
   /** Asks the user which of two values of a key to keep. */
@@ -50,8 +50,9 @@ interface ToolPlan {
 }
 
 /**
- * A tool that does what it showed for confirmation, and nothing else.
- * @param plan its `open` finds a topology, and adds to the question which interrupted drills that has undone
+ * Defines a tool that does what it showed for confirmation, and nothing else.
+ * @param plan its `open` finds a topology, and adds a remark to the question for each interrupted drill that opening
+ * has undone
  */
 export function defineChangingTool<Name extends ToolName>(
   name: Name,

@@ -37,7 +37,7 @@ export const invalidInputFailure = (why: string): Failure =>
 
 interface InterpretedInput {
   readonly input: Readonly<Record<string, unknown>>;
-  /** What became of each unknown argument. */
+  /** A note on how each unknown argument was treated. */
   readonly notes: readonly Text[];
 }
 

@@ -12,15 +12,15 @@ import type { StopServersOptions } from './stop-option';
 /** The part of a repair's result that is about the user's files. */
 export interface RepairFileOutcome {
   readonly data: object;
-  /** Whether they were to be changed. */
+  /** Whether the files were to be changed. */
   readonly shouldWrite: boolean;
-  /** From the files as they were. Undefined unless Compose has started the topology. */
+  /** The next start, from the files as they were. Undefined unless Compose has started the topology. */
   readonly nextStart: NextStart | undefined;
   /** The patch, if it has been applied. */
   readonly writtenPatch?: ComposePatch;
-  /** Why it could not be. */
+  /** Why the patch could not be applied. */
   readonly failure?: Failure;
-  /** False if they were to be changed, and a problem is left in them. */
+  /** False if the files were to be changed, and a problem is left in them. */
   readonly isDone: boolean;
 }
 

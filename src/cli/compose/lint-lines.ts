@@ -53,8 +53,8 @@ const repositoryPathOf = (file: string): string =>
     .join('/');
 
 /**
- * Problems as workflow commands, which GitHub Actions shows at their lines. The job's log shows only the message of an
- * annotation, so that has the place too.
+ * Formats problems as workflow commands, which GitHub Actions shows at their lines. The job's log shows only the
+ * message of an annotation, so the message repeats the position.
  */
 export const GITHUB_LINT_FORMAT: LintFormat = {
   problem(problem) {
@@ -114,7 +114,7 @@ function withoutRepeatedCures(problems: readonly ProblemJson[]): ProblemJson[] {
   });
 }
 
-/** What goes with a diff, but must not be in it. */
+/** The notes that accompany a diff, but must not be in it. */
 export function diffNotes(lint: LintJson, scope: LintRunScope): string[] {
   const fixes = lint.projects.flatMap(({ fix }) => (fix && !fix.failure ? fix : []));
   const problems = lint.projects.flatMap((one) => one.problems);
@@ -166,7 +166,7 @@ function fixLines(fix: FixJson, project: Pick<ProjectJson, 'files'>): string[] {
   ];
 }
 
-/** It says what was found, never that a project works. */
+/** The summary says what was found, never that a project works. */
 function summaryOf({ projects, unreadable, notChecked, errors, warnings }: LintJson): string {
   const judgedCount = projects.filter(
     (one) => one.services.length + one.problems.length + one.notChecked.length > 0,
@@ -211,7 +211,8 @@ function nextStepSentences(
     .filter((word, i) => !/^--format(=|$)|^--fix-safe$/.test(word) && args[i - 1] !== '--format')
     .map(quoteShellArg);
   const insertIndex = keptArgs.includes('--') ? keptArgs.indexOf('--') : keptArgs.length;
-  // The smallest cure comes first. That of hostname-lookup is a subnet, also for a name that the fix has just written.
+  // The smallest cure comes first. The cure of hostname-lookup is a subnet, also for a name that the fix has just
+  // written.
   const fixable = projects
     .flatMap(({ problems }) => problems)
     .filter((one) => one.mayBeFixed && !one.withheld);

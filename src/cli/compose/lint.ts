@@ -54,7 +54,7 @@ export function addCommands(program: Command): void {
     )
     .addOption(new Option('--format <format>', 'how problems are printed').choices(['text', 'github']))
     .addHelpText('after', exampleHelpText('lint compose.yaml --diff'))
-    // Not through `perform`, which would load all that talks to engines and servers.
+    // This does not go through `runCliCommand`, which would load all that talks to engines and servers.
     .action(async (paths: string[], _, command: Command) => {
       const options = command.optsWithGlobals<LintOptions>();
       if (options.file && paths.length > 0)

@@ -40,7 +40,7 @@ export function describeNextStart(nextStart: NextStart | undefined, isBrief = fa
   ];
 }
 
-/** Only if there is a problem, if that is unknown, or if a plain `up` is not enough. */
+/** Describes the next start only if there is a problem, if that is unknown, or if a plain `up` is not enough. */
 export function startWarningLines(nextStart: NextStart | undefined, isBrief = false): string[] {
   if (!nextStart) return [];
   const { isRead, problems, notChecked, neededOptions = [] } = nextStart;

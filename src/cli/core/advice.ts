@@ -54,11 +54,11 @@ export const CLI_ACTION_NAMES: Readonly<Record<UserAction, string>> = {
 export const translateForCli: Translate = (template, action) =>
   CLI_ACTION_NAMES[action as UserAction] ?? template;
 
-/** A topology in the command that is to be run next, with the options that lead to it. */
+/** The arguments that name a topology in a suggested command, with the options that lead to it. */
 export const topologyArgs = (name: string): string =>
   maskSecrets([name, ...optionsToRepeat()].map(quoteShellArg).join(' '));
 
-/** Ends a result with the one command that the user will probably want. @param lead what it is for */
+/** Ends a result with the one command that the user will probably want. @param lead says what the command is for */
 export const nextCommandLines = (
   lead: string,
   command: string,
@@ -109,7 +109,7 @@ export function withTestedImage(args: readonly string[], { image, testedImage }:
   return maskSecrets(['redis-topology-lab', ...newArgs].map(quoteShellArg).join(' '));
 }
 
-/** What stands here in the place of the editor's buttons. The topology's name is quoted for a shell. */
+/** The hints that take the place of the editor's buttons. The topology's name is quoted for a shell. */
 const REMEDY_HINTS: Readonly<Partial<Record<FailureAction, (topology: string) => string>>> = {
   acceptLoss: () => 'To do it anyway, add --accept-loss.',
   chooseContext: () =>

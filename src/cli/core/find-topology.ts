@@ -75,7 +75,7 @@ export async function resolveTopology(
 /**
  * Finds the topology that a command is about, logs in if a password was given, undoes interrupted drills, and checks
  * that its state allows the command.
- * @param topologyArg undefined for the only one
+ * @param topologyArg undefined for the only topology
  * @throws Failure, Cancelled
  */
 export async function openTopologyForCommand(
@@ -149,7 +149,10 @@ export function withUrlOptions(command: Command): Command {
     .option('--sni <name>', 'with a URL: the name in the servers’ certificates, if it is not the host');
 }
 
-/** Like {@link openTopologyForCommand}. A command that does no harm also takes a node for its topology. @returns its name, too */
+/**
+ * Like {@link openTopologyForCommand}. A command that does no harm also takes a node for its topology.
+ * @returns the topology and its name
+ */
 async function openByTopologyOrNodeName(
   invocation: CliInvocation,
   topologyArg: string | undefined,
@@ -160,7 +163,7 @@ async function openByTopologyOrNodeName(
   } catch (error) {
     if (!(error instanceof NodeInsteadOfTopology)) throw error;
     const [{ name, topology }, secondMatch] = error.owners;
-    // Without its network, such a container looks like a topology of its own to whoever wants it reconnected.
+    // Without its network, such a container looks like a topology of its own to a user who wants it reconnected.
     const isCutOff = topology.nodes.some((node) => node.name === topologyArg && node.container?.cutOffFrom);
     if (!isReadingCommand(command) && !(command.name() === 'repair' && isCutOff)) throw error;
     if (secondMatch) throw ambiguousNodeError(error, command, 'instead');
@@ -169,7 +172,10 @@ async function openByTopologyOrNodeName(
   }
 }
 
-/** Like {@link runCliCommand}, for a command about one topology. @param work also gets what the user could call it */
+/**
+ * Like {@link runCliCommand}, for a command about one topology.
+ * @param work also gets a name by which the user can refer to the topology
+ */
 export function runCliCommandOnTopology(
   command: Command,
   topologyArg: string | undefined,

@@ -75,7 +75,6 @@ const EXAMPLES = `Examples:
   $ redis-topology-lab failover shop
   $ redis-topology-lab run --shape cluster -- npm test`;
 
-/** For every command. */
 export const HELP_CONFIGURATION: HelpConfiguration = {
   showGlobalOptions: true,
   optionDescription(this: Help, option: Option): string {
@@ -110,7 +109,7 @@ export function formatOverview(program: Command, help: Help): string {
 }
 
 /**
- * Puts a command's options under headings, in the order of these.
+ * Puts a command's options under headings, in the order of the headings.
  * @param groups the long names of the options; those that are left out come last
  */
 export function groupOptions(command: Command, groups: Readonly<Record<string, string>>): void {

@@ -34,7 +34,7 @@ export interface GlobalCliOptions extends PasswordOptions, IgnoreOptions {
   readonly acceptLoss?: true;
 }
 
-/** What every command works with. */
+/** The context that every command works with. */
 export interface CliInvocation {
   readonly command: Command;
   readonly app: Application;
@@ -42,13 +42,13 @@ export interface CliInvocation {
   readonly operation: OperationContext;
   readonly options: GlobalCliOptions;
   readonly login: Login | undefined;
-  /** What it does with its topology, if that depends on the topology's state. */
+  /** What the command does with its topology, if that depends on the topology's state. */
   readonly topologyAction?: TopologyAction;
   /** Names the topology for the advice after a failure, if the user has named only a node. */
   setAdviceTopology(topology: string): void;
   /** Aborted when the command's time is up. */
   readonly timeoutSignal: AbortSignal | undefined;
-  /** When that will be, ms since 1970. */
+  /** When the command's time will be up, ms since 1970. */
   readonly deadlineAt?: number | undefined;
 }
 
@@ -66,10 +66,12 @@ export interface CommandTraits {
   readonly onInterrupt?: 'exit' | 'wait';
 }
 
-/** The traits of a command that only reads. */
 export const READ_ONLY_TRAITS: CommandTraits = { onInterrupt: 'exit' };
 
-/** npm passes Ctrl-C on to a command that the terminal has told already. Only a later one is a second one. ms */
+/**
+ * npm passes on a Ctrl-C that the terminal has already sent to the command. Only a later signal counts as a second
+ * Ctrl-C.
+ */
 const DUPLICATE_CTRL_C_TOLERANCE_MS = 1000;
 
 const FALLBACK_ENGINE_MESSAGE =
@@ -125,7 +127,7 @@ export async function runCliCommand(
     : interruptController.signal;
   let lastStep: Text | undefined;
   let adviceTopology = topology;
-  // Its warning about a file that cannot be written must show without --verbose.
+  // The log file's warning that it cannot be written must show without --verbose.
   const logFile = withLogFile({ ...silentLog, warn: (message) => out.note(message) });
   logFile.debug(`version ${version}`);
   const step = (message: Text): void => {

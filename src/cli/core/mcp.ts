@@ -82,7 +82,7 @@ async function serveTools(app: Application, signal: AbortSignal): Promise<void> 
   const runningCalls = new Set<Promise<CallToolResult>>();
   // An abort, or a broken input, ends the server just as the end of the input does.
   const clientLeft = once(process.stdin, 'end', { signal }).catch(() => {});
-  // It speaks the version of the protocol that the client opens with.
+  // The server speaks the version of the protocol that the client opens with.
   const connection = serveStdio(() => createToolServer(app, runningCalls));
   await clientLeft;
   await connection.close();

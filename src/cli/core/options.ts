@@ -54,8 +54,9 @@ const examples = new WeakMap<Command, string>();
 export const exampleOfCommand = (command: Command): string | undefined => examples.get(command);
 
 /**
- * Adds a command with an example, which ends its help. Its usage errors take from it what the user has not typed.
- * @param example it begins with the words that name the command
+ * Adds a command with an example, which ends its help. Its usage errors take from the example what the user has not
+ * typed.
+ * @param example begins with the words that name the command
  */
 export function addCommandWithExample(parent: Command, example: string, description: string): Command {
   const command = parent
@@ -65,15 +66,15 @@ export function addCommandWithExample(parent: Command, example: string, descript
   return command.addHelpText('after', exampleHelpText(example));
 }
 
-/** Like {@link addCommandWithExample}, for one about a topology. */
+/** Like {@link addCommandWithExample}, for a command about a topology. */
 export const addTopologyCommand = (program: Command, example: string, description: string): Command =>
   addCommandWithExample(program, example, description).argument('<topology>', 'its name, id, or file');
 
-/** Like {@link addTopologyCommand}, for one that has a plan. */
+/** Like {@link addTopologyCommand}, for a command that has a plan. */
 export const addChangingCommand = (program: Command, example: string, description: string): Command =>
   addTopologyCommand(program, example, description).option(...DRY_RUN_OPTION);
 
-/** Like {@link addTopologyCommand}, for one that does no harm to a topology that was not meant. */
+/** Like {@link addTopologyCommand}, for a command that does no harm to a topology that was not meant. */
 export const addReadingCommand = (program: Command, example: string, description: string): Command =>
   addCommandWithExample(program, example, description).argument(
     '[topology]',

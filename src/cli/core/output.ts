@@ -28,15 +28,15 @@ export function surviveClosedOutput(): void {
   });
 }
 
-/** How often a log without a terminal gets a line of progress, at most. In ms. */
+/** How often a log without a terminal gets a line of progress, at most. */
 const PROGRESS_LINE_INTERVAL_MS = 3000;
 
-/** A command that prints nothing for longer seems to hang. In ms. */
+/** A command that prints nothing for longer seems to hang. */
 const MAX_SILENCE_DURATION_MS = 15_000;
 
 /** Prints results on standard output, and everything else on standard error. */
 export class Output {
-  /** Progress is for people who wait, and one line that is written over. */
+  /** In a terminal, progress is shown on one line that is written over. */
   readonly #isInteractive = process.stderr.isTTY === true && !process.env.CI;
   #hasProgressLine = false;
   /** The templates of the phases so far. */
@@ -100,7 +100,7 @@ export class Output {
   }
 
   /**
-   * From now on, says what the command is doing whenever it has been silent for a while. A timer does that, because any
+   * Starts to say what the command is doing whenever it has been silent for a while. A timer does that, because any
    * request can take long, for example while a server hangs in a DNS lookup.
    */
   startHeartbeat(): void {
@@ -140,7 +140,6 @@ export class Output {
     this.#hasProgressLine = true;
   }
 
-  /** Removes the line of progress. */
   clearProgress(): void {
     if (this.#hasProgressLine) process.stderr.write('\r\x1b[K');
     this.#hasProgressLine = false;

@@ -29,7 +29,10 @@ function fillLines(
 const PROGRAM_NAME_SOURCE =
   '(?:docker(?:-compose)?|podman|kubectl|(?:redis|valkey)-cli|redis-topology-lab|sudo|sysctl|printf) ';
 
-/** What may be pasted: a command that ends its line, a command in quotes or brackets, or any short quotation. */
+/**
+ * Text that may be pasted, and so is not wrapped: a command that ends its line, a command in quotes or brackets, or any
+ * short quotation.
+ */
 const UNBREAKABLE_PATTERN = new RegExp(
   `((?<=^ *|: )${PROGRAM_NAME_SOURCE}.*|“${PROGRAM_NAME_SOURCE}[^”]*”|"${PROGRAM_NAME_SOURCE}[^"]*"|\\(${PROGRAM_NAME_SOURCE}[^)]*\\)|“[^”]{1,50}”)`,
 );

@@ -18,7 +18,7 @@ interface AddressOptions extends TlsOptions {
   readonly sentinelPasswordEnv?: string;
 }
 
-/** For each need, what meets it, and what an example adds. */
+/** For each need: the options that meet it, and the arguments that an example adds. */
 const OPTIONS_BY_NEED: Readonly<
   Record<AccessNeeded['need'], { options: string; exampleArgs: readonly string[] }>
 > = {

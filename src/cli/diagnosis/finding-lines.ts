@@ -8,7 +8,7 @@ import { topologyArgs } from '../core/advice';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { sentenceLines, wrapText } from '../core/wrap-lines';
 
-/** The rest is in the JSON and in `diagnose`. */
+/** Further evidence is in the JSON and in `diagnose`. */
 const MAX_EVIDENCE = { brief: 1, verbose: 3 };
 
 interface FindingStyle {

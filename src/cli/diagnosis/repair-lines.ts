@@ -1,4 +1,4 @@
-/** What `repair` prints: the outcome, what was done, what is left, the patch, and the next command. */
+/** The output of `repair`: the outcome, what was done, what is left, the patch, and the next command. */
 
 import {
   describePatchCaveat,
@@ -35,7 +35,7 @@ import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { sentenceLines } from '../core/wrap-lines';
 import { findingLines } from './finding-lines';
 
-/** What the user has typed, as far as the next command has to repeat it. */
+/** The user's arguments, as far as the next command has to repeat them. */
 export interface RepairCall extends Pick<RepairRequest, 'finding' | 'strategy' | 'ignore'> {
   readonly name: string;
   readonly isBrief: boolean;
@@ -72,15 +72,15 @@ const editLines = (edits: readonly Text[]): string[] =>
         ...mergeMessagesByNodes(edits, () => true).flatMap((edit) => sentenceLines(renderForCli(edit), '  ')),
       ];
 
-/** What a repair has left, or would leave. */
+/** The findings that a repair has left, or would leave. */
 interface RepairRemainder {
   readonly call: RepairCall;
   readonly files: RepairFileOutcome;
   readonly examined: TopologySnapshot;
   readonly remaining: readonly Finding[];
-  /** Those that stay only until the patch takes effect. Their own advice would not help. */
+  /** The findings that stay only until the patch takes effect. Their own advice would not help. */
   readonly awaitingPatch: readonly Finding[];
-  /** The others that remain. */
+  /** The other findings that remain. */
   readonly unresolved: readonly Finding[];
 }
 

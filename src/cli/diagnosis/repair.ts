@@ -129,7 +129,7 @@ interface RepairOptions extends StrategyOptions, IgnoreOptions {
 const writesFiles = ({ command, options }: CliInvocation): boolean =>
   command.opts<RepairOptions>().write === true && !options.dryRun;
 
-/** JSON has no place for what the text says about stopped nodes and unfinished topologies. */
+/** JSON has no field for what the text says about stopped nodes and unfinished topologies. */
 function warnOfLeftoverState(
   { out, options }: CliInvocation,
   topology: TopologySnapshot,

@@ -40,7 +40,7 @@ import { failoverConditionLines, healthHeadline, outlookLines } from '../topolog
 import { findingParagraphs } from './finding-lines';
 
 export interface StatusReport extends Pick<Diagnosis, 'topology' | 'health' | 'findings' | 'access'> {
-  /** What the next command has to call it. */
+  /** The name by which the next command has to refer to the topology. */
   readonly name: string;
   readonly conditions: readonly FailoverCondition[];
   /** The losses that have not been dismissed, oldest first. */
@@ -130,7 +130,7 @@ function lossLines(losses: readonly ActivityEntry[], name: string, isBrief: bool
 }
 
 function clientLines({ topology, health, access, client }: StatusReport, isBrief: boolean): string[] {
-  // Beside a fault, a brief result does not add that it leaves this question open.
+  // Beside a fault, a brief result does not add that client access is unknown.
   const isAccessUnknown = !access || (access.host.answer === 'unknown' && !findFailingLocation(access));
   if (isAccessUnknown && isBrief && !client && health.level !== 'ok') return [];
   if (access) return accessLines(access);

@@ -28,7 +28,7 @@ import type { DrillResult, ProgramResult } from '../library-types';
 export const programLabel = (program: ProgramImpact): string =>
   renderForCli(text('{0}', programName(program)));
 
-/** The others only serve its label and its advice. */
+/** The omitted fields only serve a program's label and its advice. */
 const publicFields = ({
   command: _command,
   builtWith: _builtWith,
@@ -43,7 +43,7 @@ const publicFields = ({
   ...fields
 }: ProgramImpact) => fields;
 
-/** What an event meant for the user's programs, for other programs. */
+/** Converts program impacts to JSON results. */
 export const plainPrograms = (programs: readonly ProgramImpact[], shape: Shape): ProgramResult[] =>
   programs.map((program) => ({
     ...publicFields(program),
@@ -59,7 +59,7 @@ export const plainPrograms = (programs: readonly ProgramImpact[], shape: Shape):
     })),
   }));
 
-/** A drill's result for other programs. */
+/** Converts a drill's report to its JSON result. */
 export const plainDrill = (topology: string, report: DrillReport): DrillResult => ({
   outcome: renderForCli(describeDrillOutcome(report)),
   recovered: report.trouble === undefined,
@@ -80,7 +80,10 @@ export const withClientReportOptions = (command: Command): Command =>
     .option('--watch-clients', 'wait for connected programs to come back, and report what each went through')
     .addOption(new Option('--programs', 'the same as --watch-clients').implies({ watchClients: true }));
 
-/** What an operation runs with, and how its result is printed: with a report on programs if that is wanted. */
+/**
+ * Returns the context to run an operation with, and a function that prints its result, with a report on programs if
+ * that is wanted.
+ */
 export function createClientReporter(
   { out, operation }: CliInvocation,
   { shape }: TopologySnapshot,

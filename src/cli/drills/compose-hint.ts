@@ -16,7 +16,7 @@ const OVERRIDE_FILE = 'drill.yaml';
 
 const COMPOSE_CONFIG_TIMEOUT_MS = 4000;
 
-/** The words before `up`; undefined unless the command is `docker compose up`. */
+/** The arguments before `up`; undefined unless the command is `docker compose up`. */
 function composeArgsBeforeUp(programArgs: readonly string[]): string[] | undefined {
   const leadingArgs = programArgs.slice(0, Math.max(0, programArgs.indexOf('up')));
   const program = basename(leadingArgs[0] ?? '', '.exe');
@@ -99,7 +99,8 @@ function ownArguments(
 
 /**
  * The override and the command that lead the services of `docker compose up` to a drill.
- * @param args all arguments of this command line @param programArgs the program among them
+ * @param args all arguments of this command line
+ * @param programArgs the program among them
  * @returns undefined for other programs, and if the override is in use already
  */
 export async function composeHint(

@@ -31,19 +31,21 @@ export interface DrillLimits {
   readonly maxLost?: number;
 }
 
-/** What a drill had to prove. */
+/** Something that a drill had to prove. */
 export interface DrillExpectation {
   readonly what: string;
   readonly of?: 'test clients' | 'program';
-  /** How it was instead; undefined if it was as expected. */
+  /** What happened instead; undefined if the expectation was met. */
   readonly failure?: string | undefined;
-  /** What a terminal puts before the failure, if `what` would read as if it had passed. */
+  /** The text that a terminal puts before the failure, if `what` would read as if it had passed. */
   readonly subject?: string;
-  /** What a terminal says if it passed, if not `what`. CI systems follow a test by that name, so it has to stay. */
+  /**
+   * The text that a terminal shows for a pass, if not `what`. CI systems follow a test by `what`, so that has to stay.
+   */
   readonly passed?: string;
   /** Set if a short report only mentions it when it fails. */
   readonly isDetail?: boolean;
-  /** Whether the headline about programs tells of the failure. It knows nothing of limits. */
+  /** Whether the headline about programs reports the failure. The headline knows nothing of limits. */
   readonly isInHeadline?: boolean;
 }
 
@@ -89,7 +91,10 @@ function lossFailure(lost: number | undefined, limit: number): string | undefine
   return lost > limit ? `${formatCount(lost)} were lost` : undefined;
 }
 
-/** What is not known to have gone well is not as expected. A connection that was idle proves nothing either way. */
+/**
+ * A program that is not known to have survived fails its expectation. A connection that was idle proves nothing either
+ * way.
+ */
 export function programExpectations(
   { programs = [] }: Pick<DrillReport, 'programs'>,
   limitMs: number,
@@ -125,7 +130,10 @@ function programFailure(program: ProgramImpact, limitMs: number): string | undef
     : undefined;
 }
 
-/** What a program that was started for a drill had to prove beside its commands. @param file as it was given */
+/**
+ * The expectations of a program that was started for a drill, beside those about its commands.
+ * @param file as the user gave it
+ */
 export function programRunExpectations(
   file: string,
   { command, exitCode, requests }: ProgramRun,
@@ -174,7 +182,7 @@ function distinctLabel(program: ProgramImpact, programs: readonly ProgramImpact[
   return isAmbiguous && identity ? `${label} (${renderForCli(identity)})` : label;
 }
 
-/** What the servers did in a drill with a script, and how they are at its end. */
+/** Lists what the servers did in a drill with a script, and their health at its end. */
 export function scriptEffectLines(report: DrillReport): string[] {
   if (!report.script) return [];
   const health = describeFinalHealth(report);
@@ -187,8 +195,8 @@ export function scriptEffectLines(report: DrillReport): string[] {
 }
 
 /**
- * The drill as a test suite, for the test reports of CI systems. Every program has a case. One that was not expected to
- * survive must neither fail the suite nor look as if it had, so it is skipped if it did not.
+ * The drill as a test suite, for the test reports of CI systems. Every program has a case. A program that was not
+ * expected to survive must neither fail the suite nor look as if it had survived, so its case is skipped if it did not.
  * @param beganAt when the drill began, before its fault; ms since 1970
  */
 export function junitReport(

@@ -24,7 +24,7 @@ import { drillLines, programReportLines, requestNotes, withVerboseHint } from '.
 import { junitXml } from './junit';
 import type { TimedVerdictOptions, VerdictOptions } from './verdict-options';
 
-/** A program must not fail for lack of time that its limit allows. ms */
+/** The time that programs get to move. A program must not fail for lack of time that its limit allows. */
 export const faultDurationMsOf = ({ hold, maxProgramOutage = 0, slowJobs = 0 }: VerdictOptions): number =>
   holdMsAfterWatching(hold ?? Math.max(DEFAULT_HOLD_DURATION_MS, maxProgramOutage), slowJobs);
 
@@ -56,7 +56,7 @@ export function withFailedChecks(markdown: string, expectations: readonly DrillE
 
 /**
  * Prints a drill's result and writes its reports.
- * @param extraExpectations what else it had to prove
+ * @param extraExpectations what else the drill had to prove
  * @returns whether everything was as expected
  */
 export async function reportDrillVerdict(
@@ -99,8 +99,8 @@ export async function reportDrillVerdict(
 }
 
 /**
- * Prints what a planned failover meant for a program, and writes its reports. There are no test clients.
- * @param extraExpectations what else it had to prove
+ * Prints how a planned failover affected a program, and writes its reports. There are no test clients.
+ * @param extraExpectations what else the failover had to prove
  * @returns whether everything was as expected
  */
 export async function reportFailoverVerdict(

@@ -1,5 +1,5 @@
-// What `run` needs only for a drill, an endpoint or a check. One import() for all of it keeps the bundler from splitting
-// it into many small files.
+// The code that `run` needs only for a drill, an endpoint or a check. One import() for all of it keeps the bundler from
+// splitting it into many small files.
 export { canForwardPort } from '../../drills/cluster-check/forwarder';
 export { forwardNodes, isPublishedOnlyOnLoopback } from '../../drills/programs/forward-nodes';
 export { assertEndpointPossible, openEndpoint } from '../../drills/programs/master-endpoint';

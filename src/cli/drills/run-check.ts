@@ -156,7 +156,7 @@ async function reportCheckResult(
   return exitCode || (fails ? EXIT_FAILED : EXIT_OK);
 }
 
-/** What does not fail the command must neither fail the suite nor look as if it had passed. */
+/** A finding that does not fail the command must neither fail the suite nor look as if it had passed. */
 function junitCaseOf(
   { id, rule, outcome, accepted, what, fix }: ClusterCheckFinding,
   strict: boolean,

@@ -54,5 +54,5 @@ export const withVerdictOptions = (command: Command): Command =>
     .option('--junit <file>', 'write the result as JUnit XML')
     .option('--markdown <file>', 'write the whole report as Markdown');
 
-/** What `--drill` takes beside the faults. It needs an endpoint. */
+/** The value that `--drill` takes beside the faults. It needs an endpoint. */
 export const PLANNED_FAILOVER = 'failover';

@@ -38,7 +38,7 @@ interface ExerciseTestResult {
   readonly title: string;
   readonly image: string;
   readonly passed: boolean;
-  /** Why it could not be created or prepared. */
+  /** Why the exercise could not be created or prepared. */
   readonly problem: string | undefined;
   readonly steps: readonly StepResult[];
 }

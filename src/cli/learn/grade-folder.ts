@@ -11,7 +11,7 @@ const MAX_REPORT_MB = 32;
 /** A whole class may have handed in one file. */
 const MAX_SAME_ORIGIN_FILES = 10;
 
-/** What file managers and archivers leave behind. */
+/** The files that file managers and archivers leave behind. */
 const JUNK_FILE_PATTERN = /^(\.git|\.DS_Store|\._.*|__MACOSX|Thumbs\.db|desktop\.ini)$/i;
 
 export interface GradedExercise extends ExerciseData {
@@ -25,7 +25,7 @@ export interface GradedReport {
   readonly file: string;
   readonly name?: string;
   readonly exercises: readonly GradedExercise[];
-  /** Why it has no exercises. */
+  /** Why the report has no exercises. */
   readonly problem?: Text;
 }
 

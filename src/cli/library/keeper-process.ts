@@ -20,7 +20,8 @@ export class KeeperProcess {
 
   constructor(onStep: ((step: string) => void) | undefined) {
     this.#child = fork(join(__dirname, 'keeper.js'), {
-      // Ctrl+C must not reach it before it has removed the topology, and Windows would end it with this process.
+      // Ctrl+C must not reach the keeper before it has removed the topology, and Windows would end it with this
+      // process.
       detached: true,
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',
@@ -50,7 +51,7 @@ export class KeeperProcess {
   }
 
   async call<T>(method: string, ...args: readonly unknown[]): Promise<T> {
-    // Made now, so that its stack leads to the test.
+    // The error is created here, so that its stack leads to the test.
     const callSiteError = new Error();
     const id = this.#nextCallId++;
     const reply = await this.#keepAliveDuring(
@@ -69,13 +70,13 @@ export class KeeperProcess {
     this.#send(CANCEL_CREATION);
   }
 
-  /** Waits for its end, which follows a removal or a failed creation. */
+  /** Waits for the keeper's end, which follows a removal or a failed creation. */
   closed(): Promise<void> {
     return this.#keepAliveDuring(this.#closed);
   }
 
   #send(message: object | string): void {
-    // If it cannot be sent, the keeper has ended, and `close` rejects every call.
+    // If the message cannot be sent, the keeper has ended, and `close` rejects every call.
     this.#child.send(message, () => {});
   }
 

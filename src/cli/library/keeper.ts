@@ -42,7 +42,7 @@ export function runKeeper(): void {
 
   const shutDown = async (): Promise<void> => {
     creationController.abort();
-    // Nobody is left to hear of a failure. What it leaves behind, the next run removes.
+    // Nobody is left to hear of a failure. The next run removes what a failed removal leaves behind.
     await Promise.allSettled([topologyPromise?.then((topology) => topology.remove())]);
     process.exit();
   };

@@ -7,13 +7,12 @@ export interface KeeperCall {
   readonly args: readonly unknown[];
 }
 
-/** Cancels the creation. */
 export const CANCEL_CREATION = 'cancel';
 
 export interface PlainError {
   readonly name: string;
   readonly message: string;
-  /** Of a defect. For a failure, the caller's own stack says more. */
+  /** Set only for a defect. For a failure, the caller's own stack says more. */
   readonly stack?: string | undefined;
   readonly cause?: PlainError | undefined;
 }

@@ -71,7 +71,7 @@ import type {
 } from '../library-types';
 import { randomName, specWithDefaults } from '../topologies/arguments/spec-options';
 
-/** Runs a topology in this process. The package's function of this name has the keeper call it. */
+/** Runs a topology in this process. The package's `startTopology` has the keeper call it. */
 export const startTopologyInProcess: typeof StartTopology = async (options = {}) => {
   const {
     engine,
@@ -115,7 +115,7 @@ export const startTopologyInProcess: typeof StartTopology = async (options = {})
         : await createTemporaryTopology(app, request, { signal, step });
       try {
         if (temporary.warning) step(temporary.warning);
-        // Few tests have an `onStep`, and an open door must not go unnoticed.
+        // Few tests have an `onStep`, and a server that anyone can reach must not go unnoticed.
         for (const warning of creationWarnings(
           requireExisting(app.monitor.store.get(temporary.id)),
           spec,
@@ -341,7 +341,7 @@ async function startClusterRecording(
   return { stop: () => (result ??= withFullErrorMessage(stop)) };
 }
 
-/** Deletes the backups that `act` takes: nothing of a test's topology may outlive it. */
+/** Deletes the backups that `action` takes: nothing of a test's topology may outlive it. */
 async function withoutBackups<T>(
   app: ClosableApplication,
   topology: TopologySnapshot,

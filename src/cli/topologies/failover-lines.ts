@@ -40,7 +40,7 @@ export function outlookLines(conditions: readonly FailoverCondition[]): string[]
   );
 }
 
-/** The health with its sign, which promises a failover only as far as that was confirmed. */
+/** The health sentence with its sign. It promises a failover only as far as one was confirmed to work. */
 export function healthHeadline(
   { level, sentence }: Health,
   conditions: readonly FailoverCondition[],

@@ -118,7 +118,7 @@ async function up(invocation: CliInvocation, request: CliUpRequest): Promise<voi
           NAT_MAP_VARIABLE,
         ),
       );
-    // Jobs log what this prints. Whoever needs the password asks for it with “env”.
+    // CI jobs log this output, so the password is left out. The “env” command prints it.
     const { [PASSWORD_VARIABLE]: _, ...environment } = { ...variables, ...clientEnvironmentOf(info) };
     out.result({ ...topologyJson, environment }, [
       `${topology.name} is ready: ${variables.REDIS_URL?.replace(/:[^:@/]*@/, ':…@')}`,
@@ -126,7 +126,7 @@ async function up(invocation: CliInvocation, request: CliUpRequest): Promise<voi
     ]);
   } catch (error) {
     if (!(error instanceof NotConnectableFailure)) throw error;
-    // Other commands reach it through its engine.
+    // Other commands can still reach the topology through its engine.
     out.result(topologyJson, [`${topology.name} is ready.`, ...failureLines(error, topology.name)]);
   }
 }

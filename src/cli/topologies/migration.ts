@@ -70,7 +70,7 @@ function reshard(command: Command, name: string, request: NamedMigrationRequest)
 
 const EXAMPLE_SLOT_COUNT = 100;
 
-/** @throws UsageError whose example keeps what was given */
+/** @throws UsageError whose example keeps the options that the user typed */
 function assertValidReshardOptions(
   command: Command,
   { how, to, slots }: NamedMigrationRequest,

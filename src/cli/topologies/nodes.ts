@@ -55,9 +55,9 @@ export function addCommands(program: Command): void {
   }
 }
 
-/** Does not wait for what only another command can bring about. @throws Failure, Cancelled */
+/** Does not wait for a state that only another command can bring about. @throws Failure, Cancelled */
 async function waitUntilUsable({ app, operation }: CliInvocation, topology: TopologySnapshot): Promise<void> {
-  // Whatever created the others may be about to start them.
+  // The nodes of a discovered topology may be about to be started by the tool that created them.
   if (topology.origin === 'created') assertActionPossible(await readTopology(app, topology.id), 'wait');
   await waitUntilReady(app, topology, operation, 'running');
 }

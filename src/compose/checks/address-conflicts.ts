@@ -58,7 +58,10 @@ const claimsByKey = memoizeByObject((setup: CheckContext['setup']) => {
   return Map.groupBy(claims, ({ key }) => key);
 });
 
-/** All addresses include each IPv4 address. Whether they include those of IPv6 depends on the engine. */
+/**
+ * An empty address stands for all addresses, which include each IPv4 address. Whether they include those of IPv6
+ * depends on the engine.
+ */
 const hostIpsOverlap = (a = '', b = ''): boolean =>
   a === b || ((a === '' || b === '') && !`${a}${b}`.includes(':'));
 

@@ -50,7 +50,7 @@ class AddressChooser {
   readonly doLookupsBlock: boolean;
   /** Whether such a lookup may block. In a running project, a link that has to change anyway then gets a fixed address. */
   readonly avoidsNames: boolean;
-  /** The hosts that replicas name. */
+  /** The hosts that replicas name in `replicaof`. */
   readonly #masterHosts: readonly string[];
   readonly #chosenAddresses: Map<ComposeService, string | undefined>;
 
@@ -132,7 +132,10 @@ class AddressChooser {
     }));
   }
 
-  /** Gives a service a fixed address on a network. Undefined if the files do not define that, or it is scaled. */
+  /**
+   * Gives a service a fixed address on a network. Undefined if the files do not define that network, or if the service
+   * is scaled.
+   */
   assignFixedAddress(member: ComposeMember, networkName: string): Omit<StableAddress, 'port'> | undefined {
     const { setup } = this.context;
     const project = setup.projects.find(({ networks }) =>
@@ -163,9 +166,9 @@ class AddressChooser {
   }
 
   /**
-   * The subnet that the engine has chosen is one that it may give to any project, here or on a colleague's machine, where
-   * `up` would then fail. This one is outside the usual pools of Docker, Podman and Kubernetes, and differs between projects.
-   * Undefined if the files rely on the present one.
+   * Picks a subnet for a network that has none in the files. The engine may give the subnet that it has chosen to any
+   * project, here or on a colleague's machine, where `up` would then fail. The new subnet is outside the usual pools of
+   * Docker, Podman and Kubernetes, and differs between projects. Undefined if the files rely on the present subnet.
    */
   #pickSubnet({ name }: ComposeNetwork): string | undefined {
     const { setup, live } = this.context;

@@ -94,7 +94,7 @@ export function announcesMachineAddress(member: ServerMember, context: CheckCont
   return addressSetting !== undefined && isMachineAddress(context, addressSetting);
 }
 
-/** The node that would try an address first. */
+/** The node that would be the first to connect to an address. */
 const firstCallerOf = (
   { member, target }: AddressSetting,
   context: CheckContext,
@@ -290,7 +290,7 @@ function checkAnnouncementToSentinels(
   };
 }
 
-/** Before the nodes have met, no finding can show this. */
+/** Before the nodes have met, no finding can show a wrong announcement. */
 function checkAnnouncementToCluster(
   context: CheckContext,
   addressSetting: AddressSetting,

@@ -1,4 +1,4 @@
-/** What the checks of the next start look at: the files, and the servers if there are any. */
+/** The input of the checks of the next start: the files, and the servers if there are any. */
 
 import { hasAllKeysOf, shareReplicationHistory } from '../../core/model/copies/compare-replies';
 import { isVersionAtLeast, serverVersionOf, versionInTag } from '../../core/model/images/server-version';
@@ -16,7 +16,7 @@ import type { LintRule } from '../rules';
 import { keepsData } from '../saved-data';
 import { type ComposeMember, type ComposeSetup, isServer, type ServerMember } from '../setup';
 
-/** What is known besides the files: the running topology, its findings, and the engine's networks. */
+/** The facts besides the files: the running topology, its findings, and the engine's networks. */
 export interface LiveState {
   /** The running topology with its evidence; undefined if only the files are checked, as by `lint`. */
   readonly topology: TopologySnapshot | undefined;
@@ -61,13 +61,13 @@ export const stateWithoutServers = (hostInterfaces: readonly HostInterface[]): L
 export interface TopologyGroup {
   /** `none`: services that belong to no topology, of which only the start is checked. */
   readonly shape: TopologySnapshot['shape'] | 'none';
-  /** Its nodes, including those whose settings are unknown. */
+  /** The topology's nodes, including those whose settings are unknown. */
   readonly members: readonly ComposeMember[];
-  /** The services that run a client for it, such as the one that creates a cluster. */
+  /** The services that run a client for the topology, such as the one that creates a cluster. */
   readonly helpers: readonly ComposeMember[];
   /** The master that the files are meant to have, where no running server tells. */
   readonly master?: ComposeMember | undefined;
-  /** What its sentinels call that master. They may monitor others too. */
+  /** The names that the topology's sentinels have for that master. They may monitor others too. */
   readonly masterNames?: readonly string[] | undefined;
 }
 
@@ -76,7 +76,7 @@ export interface HostInterface {
   readonly subnet: string;
 }
 
-/** What a server's container tells about its present run. */
+/** The facts that a server's container gives about its present run. */
 export interface ServerRunFacts {
   /** The names of the settings that our repairs have changed since the server started. */
   readonly repaired: readonly string[];
@@ -88,10 +88,12 @@ export interface ServerRunFacts {
   readonly parentProcess: string | undefined;
 }
 
-/** Something that would go wrong at the next start, as the check of one member finds it. */
+/**
+ * Something that would go wrong at the next start, as the check of one member finds it. A `Problem` adds the member.
+ */
 export interface ProblemDetails {
   readonly rule: LintRule;
-  /** What it is about, if a service can have several problems of this rule: a setting, a port or a path. */
+  /** The subject of the problem, if a service can have several problems of this rule: a setting, a port or a path. */
   readonly setting?: string | undefined;
   /** Set if the project may work all the same, on some machines or if it is started in another way. */
   readonly isUncertain?: boolean;
@@ -100,21 +102,21 @@ export interface ProblemDetails {
   readonly losesData?: boolean;
   /** Set if `up` would fail or never end. Like a loss of data, no patch may bring that about. */
   readonly blocksStart?: boolean;
-  /** What causes it; by default, the service's definition. */
+  /** The text that causes the problem; by default, the service's definition. */
   readonly span?: SourceSpan | undefined;
-  /** The changes that cure the problem. All of them, or none, must be made. */
+  /** The changes that fix the problem. All of them, or none, must be made. */
   readonly changes?: readonly ServiceChange[];
-  /** What those changes can cost besides what their rule says. `lint` replaces it with the whole cost. */
+  /** The cost of those changes besides what their rule says. `lint` replaces it with the whole cost. */
   readonly risk?: Text | undefined;
-  /** What the user has to do if there are no changes. */
+  /** Advice for the user, if there are no changes. */
   readonly advice?: Text | undefined;
-  /** The findings that it causes, by their rules or repairs. */
+  /** The findings that the problem causes, by their rules or repairs. */
   readonly causes?: readonly (RuleId | RepairKind)[];
-  /** Set if it is only known to be wrong because the running server differs. */
+  /** Set if the files are only known to be wrong because the running server differs. */
   readonly isRuntimeDifference?: boolean;
 }
 
-/** A flaw, and the member that has it. */
+/** A problem's details, and the member that has the problem. */
 export interface ComposeProblem extends ProblemDetails {
   readonly member: ComposeMember;
   readonly changes: readonly ServiceChange[];
@@ -133,7 +135,7 @@ export const checkEachMember = <M extends ComposeMember>(
 /** The findings about a server that does not start. */
 export const EXIT_FINDINGS = ['exited', 'restarting'] as const;
 
-/** Equal for the same problem before and after an edit. */
+/** A key that is equal for the same problem before and after an edit. */
 export const problemKey = ({
   rule,
   member: { service },
@@ -151,11 +153,11 @@ export class CheckContext {
   readonly shape: TopologyGroup['shape'];
   /** Whether running servers add their evidence; false if only the files are checked. */
   readonly isLive: boolean;
-  /** The nodes as they are now; empty unless it is live. */
+  /** The nodes as they are now; empty unless `isLive`. */
   readonly runningNodes: readonly NodeSnapshot[];
-  /** What a check could not decide. */
+  /** The questions that a check could not decide. */
   readonly unchecked: Text[] = [];
-  /** Where a running server differs from its files, and nothing tells which is right. */
+  /** The differences between a running server and its files, where nothing tells which is right. */
   readonly differences: Text[] = [];
 
   constructor(
@@ -271,7 +273,7 @@ export const isFindingOfKind = ({ rule, remedy, withheld }: Finding, kinds: read
 export const isAnswering = ({ node }: ComposeMember): boolean =>
   node?.answer.kind === 'data' || node?.answer.kind === 'sentinel';
 
-/** Whom the running server lets in; undefined if it does not say. */
+/** The access rules of the running server; undefined if it does not report them. */
 export const accessOf = ({ node }: ComposeMember): ServerAuthRules | undefined =>
   node?.evidence?.access ?? node?.evidence?.config?.access;
 

@@ -49,13 +49,16 @@ export interface StartCheck {
   readonly ignored: readonly ComposeProblem[];
   readonly unchecked: readonly Text[];
   readonly differences: readonly Text[];
-  /** What a patch must not bring about: lost data, a project that does not start, or a server that is open to strangers. */
+  /**
+   * The problems that a patch must not bring about: lost data, a project that does not start, or a server that is open
+   * to strangers.
+   */
   readonly harms: readonly ComposeProblem[];
   readonly dataKeeping: readonly DataRetention[];
 }
 
 /**
- * What `docker compose down` and `up` would make of a running topology, or of all those that the files define.
+ * Predicts the result of `docker compose down` and `up` for a running topology, or for all those that the files define.
  * @param misread the nodes whose running servers contradict our reading, from `findMisread`
  */
 export function checkStart(
@@ -72,7 +75,8 @@ export function checkStart(
     (one) => (live.topology ? one : `${problemKey(one)} ${one.span?.start}`),
   );
   const ignored = new Set(allProblems.filter((one) => isProblemIgnored(one, setup, live.ignored)));
-  // What else seems wrong with such a service may follow from the character, and a fix for it would be a guess.
+  // Other apparent problems of such a service may follow from the invisible character, and a fix for them would be a
+  // guess.
   const garbledMembers = new Set(
     allProblems.flatMap((one) => (isGarbled(one) && !ignored.has(one) ? one.member : [])),
   );
@@ -199,7 +203,10 @@ function dataKeepingOf(
   };
 }
 
-/** What would keep a node's keys, such as a mount. Nothing is promised for a server whose settings are unknown. */
+/**
+ * The storage that would keep a node's keys, such as a mount. Nothing is promised for a server whose settings are
+ * unknown.
+ */
 function storageKeepingKeys(member: ComposeMember, context: CheckContext): DataRetention['keptBy'] {
   if (!isServer(member) || !savesAtStop(member) || context.isKilledAtStop(member)) return 'nothing';
   if (keepsData(member)) return 'mount';
@@ -217,7 +224,7 @@ function storageKeepingKeys(member: ComposeMember, context: CheckContext): DataR
   return isInMemory ? 'nothing' : 'container';
 }
 
-/** A replica gets its data again from its master. */
+/** Only masters are checked, because a replica gets its data again from its master. */
 const aofProblems = ({ data }: CheckContext): ComposeProblem[] =>
   checkEachMember(data.filter(isMasterWithKeys).filter(lacksAof), (member) => ({
     rule: 'data-loss',
@@ -262,7 +269,7 @@ function dataAndAddressOutlook(context: CheckContext): Text[] {
   ];
 }
 
-/** What only running servers would show. */
+/** Lists the questions that only running servers could answer. */
 function describeRuntimeUnknowns({ nodes, shape, group }: CheckContext): Text[] {
   const scripts = shape === 'none' ? group.helpers.filter(({ start }) => start.kind === 'script') : [];
   const scriptUnknowns = scripts.map((member) =>

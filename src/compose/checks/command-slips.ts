@@ -1,4 +1,7 @@
-/** The invisible characters that break a command, a script or a configuration file. Those in comments and values may be meant. */
+/**
+ * Finds the invisible characters that break a command, a script or a configuration file. Those in comments and values
+ * may be intended.
+ */
 import { KNOWN_SETTINGS } from '../../core/model/config/known-settings';
 import { isSecretName } from '../../core/model/mask';
 import {
@@ -21,7 +24,10 @@ const VALUE_PATTERN = new RegExp(
   'y',
 );
 
-/** With another name of a file, a server would not find its data. */
+/**
+ * The options whose value is free text. File names are among them, because a server would not find its data under a
+ * corrected name.
+ */
 const FREE_TEXT_OPTION =
   /^(?:a|pass|password|sentinel-pass|dbfilename|append(?:file|dir)name|logfile|syslog-ident)$/;
 
@@ -79,7 +85,7 @@ export function strayCharsInCommand(code: string): StrayChar[] {
       wordsUntilValue = wordsUntilValue > 1 ? wordsUntilValue - 1 : distanceToFreeText(token);
       if (!/^(?:echo|printf)$/.test(token)) continue;
       isPrinted = true;
-      // What goes to no file is only a message.
+      // Output that goes to no file is only a message.
       const message = matchAt(/ (?:"[^"]*"|'[^']*'|[^\n;&|>"'])*(?=[\n;&]|>&2|$)/y, offset + token.length);
       token += message;
     }
@@ -87,7 +93,10 @@ export function strayCharsInCommand(code: string): StrayChar[] {
   return strayChars;
 }
 
-/** One space is meant where a run of them is all that parts two words. Inside text of another script, they are meant. */
+/**
+ * A run of invisible characters that is all that separates two words stands for one space. Next to non-ASCII text, such
+ * characters are intended.
+ */
 function strayCharsInRun(code: string, offset: number, run: string): StrayChar[] {
   const neighbors = [code[offset - 1] ?? ' ', code[offset + run.length] ?? ' '];
   if (neighbors.some((char) => char > '~')) return [];

@@ -79,7 +79,7 @@ export function missingCreatorProblems(context: CheckContext): ComposeProblem[] 
       networks: service.networks.map(({ key }) => key),
     }),
     ...(secret && { environment: { REDISCLI_AUTH: secret } }),
-    // `up` also starts it beside nodes that have formed their cluster already.
+    // `up` also starts this service beside nodes that have formed their cluster already.
     entrypoint: ['sh', '-c', `${clusterTestCommand(client, firstNodeOptions)} || ${createCommand}`],
   };
   const addService: ServiceChange = {

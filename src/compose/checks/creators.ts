@@ -113,7 +113,10 @@ export function checkClusterCreation(
   return { outlook: [], problems: hasUnreadNode ? [] : checkEachMember(scripts, failedScriptProblem) };
 }
 
-/** A repair forms the cluster in its place, but the nodes forget that with their containers. */
+/**
+ * A repair forms the cluster instead of the failed script, but the nodes forget the cluster when their containers are
+ * removed.
+ */
 function failedScriptProblem(member: ComposeMember): ProblemDetails | undefined {
   const { container, baseImage } = member;
   if (!container?.exitCode || !(imageNamed(baseImage) || /cluster/i.test(serviceNameOf(member))))
@@ -269,7 +272,7 @@ function missingLoginProblem(context: CheckContext, member: ComposeMember): Prob
   };
 }
 
-/** @param position among the nodes that it is given */
+/** @param position the node's index among those that the command is given */
 function wrongNodeProblem(
   context: CheckContext,
   member: ClusterCreator,

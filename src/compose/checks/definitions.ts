@@ -1,4 +1,4 @@
-/** Faults of a service's own definition, which each new container has again. */
+/** Mistakes in a service's own definition, which each new container has again. */
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import { isWithinPath } from '../../core/model/observed/evidence';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
@@ -127,7 +127,7 @@ const checkDuplicateSentinelId: DefinitionCheck = (member, { sentinels, setup })
   };
 };
 
-/** What a sentinel has saved about replicas and other sentinels, here or on the machine of the file's author. */
+/** Checks the replicas and other sentinels that a sentinel has saved, here or on the machine of the file's author. */
 const checkKnownNodes: DefinitionCheck = (member, context) => {
   if (!member.start.isSentinel) return undefined;
   const masterNames = configuredLinksIn(context).flatMap((link) =>
@@ -188,7 +188,10 @@ const checkDuplicateModules: DefinitionCheck = (member) => {
   };
 };
 
-/** The volume to which a repair has moved the data. Its name is that of the container, and an id. */
+/**
+ * Checks that the files have the volume to which a repair has moved the data. That volume's name is the container's,
+ * plus an id.
+ */
 const checkRepairVolume: DefinitionCheck = (member) => {
   const { node, service, start } = member;
   const folder = dataFolder(member);
@@ -216,7 +219,7 @@ const checkRepairVolume: DefinitionCheck = (member) => {
   };
 };
 
-/** The port that a repair has published. */
+/** Checks that the files have the port that a repair has published. */
 const checkRepairPort: DefinitionCheck = (member, context) => {
   const { node, service } = member;
   const isPublishedByRepair =

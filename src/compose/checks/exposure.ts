@@ -1,4 +1,4 @@
-/** Whom a server admits: the other nodes must get in, and other machines must not without a password. */
+/** Checks whom a server admits: the other nodes must get in, and other machines must not without a password. */
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
@@ -62,7 +62,7 @@ const isInProtectedMode = (member: ServerMember, context: CheckContext): boolean
   mayNeedNoPassword(member) &&
   (effectiveSetting(member.start, 'bind') === undefined || context.isAtLeast(member, 7, 0));
 
-/** Its ports that are published on any address but loopback, also by the service whose network it shares. */
+/** A server's ports that are published on any address but loopback, also by the service whose network it shares. */
 const publicPorts = (member: ServerMember, context: CheckContext): ServicePort[] =>
   mappedPorts(context, member).filter(({ hostIp }) => !isBoundLocally([hostIp]));
 

@@ -218,7 +218,7 @@ function replicationGroupsIn(projectContext: CheckContext): TopologyGroup[] {
   });
 }
 
-/** The service that a link is meant to lead to. @param linkedMembers those to which other links lead */
+/** The service that a link is meant to lead to. @param linkedMembers the members to which other links lead */
 function intendedTargetOf(
   projectContext: CheckContext,
   { member, written, destination }: ConfiguredLink,

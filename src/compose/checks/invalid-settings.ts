@@ -51,7 +51,7 @@ export function invalidSettingProblems(context: CheckContext): ComposeProblem[] 
 }
 
 /**
- * A `#` comment after a setting's values, which a server takes for more values.
+ * Finds a `#` comment after a setting's values, which a server takes for more values.
  * @param firstIndex the index of the first word at which a `#` cannot begin a value
  */
 function trailingCommentProblem(
@@ -97,7 +97,7 @@ function trailingCommentProblem(
 const ADDRESS_OR_NUMBER_SETTING =
   /^(?:replicaof|bind|save|client-output-buffer-limit)$|announce-(?:ip|hostname|port)$/;
 
-/** The same, after the name of a master. */
+/** The sentinel settings that take addresses or numbers after the name of a master. */
 const PER_MASTER_SETTING =
   /^sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs|known-\w+)$/;
 
@@ -122,7 +122,9 @@ function unexpandedVariableProblem(line: TracedDirective, writtenName: string): 
   };
 }
 
-/** Whether a script that is not followed can write the file of a line, as a service that fills in templates does. */
+/**
+ * Whether a script that we cannot interpret can write the file of a line, as a service that fills in templates does.
+ */
 function mayBeRewritten({ words }: TracedDirective, { members }: ComposeSetup): boolean {
   const span = words[0]?.outerSpan;
   if (!span || span.scalar) return false;

@@ -42,7 +42,7 @@ const NAME_KEYS = [
 const SETTING_VARIABLE_PATTERN =
   /^(?:REDIS|VALKEY)_\w*(?:HOST|PORT|NUMBER|MODE|NODES|FLAGS|ARGS|SET|QUORUM|CREATOR|REPLICAS)$|^ALLOW_EMPTY_PASSWORD$/;
 
-/** Those for which Compose rejects the whole project, whichever service they are in. */
+/** The stray characters for which Compose rejects the whole project, whichever service they are in. */
 export const rejectedStrayChars = memoizeByObject(({ projects, contentOf }: ComposeSetup): TextEdit[] => {
   const findInFiles = (
     files: readonly string[],
@@ -63,7 +63,7 @@ export const describeRejectedChar = (name: string): Text =>
 
 const LAYOUT_PREFIX = 'layout of ';
 
-/** Whether a problem says that its service is not read as it looks. The layout of a file is. */
+/** Whether a problem says that its service is not read as it looks. A problem in the layout of a file does not. */
 export const isGarbled = ({ rule, setting }: ComposeProblem): boolean =>
   rule === 'invisible-character' && !setting?.startsWith(LAYOUT_PREFIX);
 
@@ -137,7 +137,7 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
     ...[...service.environment].flatMap(([name, value]) =>
       SETTING_VARIABLE_PATTERN.test(name) ? [value] : [],
     ),
-    // A variable may bring one along from where it is defined.
+    // A variable may bring an invisible character along from where it is defined.
     ...directives.flatMap(({ words }) =>
       words.some(({ chars }) => chars.some(({ variable }) => variable)) ? commandTextsOf(words) : [],
     ),
@@ -147,7 +147,7 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
   ];
   const strayChars = [
     ...texts.flatMap((chars) => locateStrayChars(chars, strayCharsInCommand)),
-    // Inside a path, one may be meant.
+    // Inside a path, such a character may be intended.
     ...nodesOfKey('volumes')
       .flatMap(yamlItemsOf)
       .flatMap((node) => (node.kind === 'scalar' ? locateStrayChars(node.chars, strayCharsAtEdges) : [])),
@@ -164,9 +164,9 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
   return strayChars.filter(({ file, start: offset }) => {
     const content = read(file);
     const char = content.charAt(offset);
-    // An escape is meant, and a byte order mark at the beginning has a check of its own.
+    // An escape is intended, and a byte order mark at the beginning has a check of its own.
     if (!hasInvisibleChar(char) || (offset === 0 && char === '\ufeff')) return false;
-    // What is glued to a password's option is taken for a part of the password, so that it is never shown.
+    // A character that touches a password's option is taken for a part of the password, so that it is never shown.
     const isAtOption =
       content.startsWith('--', offset + 1) ||
       /--(?:requirepass|masterauth)$/.test(content.slice(Math.max(0, offset - 13), offset));
@@ -178,7 +178,7 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
 const strayCharsAtEdges = (path: string): StrayChar[] =>
   strayCharsInCommand(path).filter(({ start, end }) => start === 0 || end === path.length);
 
-/** The slips of some text, each in the place where it is written. */
+/** The stray characters of some text, each at the position where it is written in a file. */
 function locateStrayChars(traced: TracedText, find: (code: string) => StrayChar[]): TextEdit[] {
   const chars = withoutEmptyMarks(traced);
   return find(textOf(chars)).flatMap(({ start, text: replacement }) => {
@@ -187,7 +187,7 @@ function locateStrayChars(traced: TracedText, find: (code: string) => StrayChar[
   });
 }
 
-/** Words as a line, in which those that were quoted are so again. The script after `-c` is a text of its own. */
+/** Joins words into a line, and quotes again those that were quoted. The script after `-c` is a text of its own. */
 function commandTextsOf(words: readonly Word[]): TracedText[] {
   if (!words.some(({ value }) => hasInvisibleChar(value))) return [];
   const isScript = (i: number): boolean => /^-[a-z]*c$/.test(words[i - 1]?.value ?? '');
@@ -202,7 +202,10 @@ function commandTextsOf(words: readonly Word[]): TracedText[] {
 const scalarsIn = (node: YamlNode): TracedText[] =>
   node.kind === 'scalar' ? [node.chars] : node.items.flatMap(({ value }) => scalarsIn(value));
 
-/** An item of its command may be a password, unless the character has made its quotes a part of it. */
+/**
+ * An item of a health check's command may be a password, unless an invisible character has made its quotes a part of
+ * it.
+ */
 const healthcheckTexts = (node: YamlNode): TracedText[] =>
   yamlEntriesOf(node).flatMap(({ value }) =>
     scalarsIn(value).filter((chars) => value.kind === 'scalar' || /^.["']/.test(textOf(chars))),

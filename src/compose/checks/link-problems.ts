@@ -102,7 +102,7 @@ const missingValueProblem = ({ name, written }: ConfiguredLink, master?: Compose
     ),
 });
 
-/** Whether the files do not tell where a link leads. That is noted as not checked. */
+/** Whether the files do not tell where a link leads. If so, the link is noted as not checked. */
 function isUndecided(context: CheckContext, link: ConfiguredLink): boolean {
   const why = whyUndecided(context, link);
   if (why) context.unchecked.push(text('the master of {0} ({1})', serviceNameOf(link.member), why));
@@ -124,7 +124,10 @@ function whyUndecided(context: CheckContext, link: ConfiguredLink): Text | undef
   return destination?.kind === 'outside' && !isLive ? text('{0} is outside the project', address) : undefined;
 }
 
-/** `extra_hosts` comes before the names of services. It is a warning, since the machine may run another server. */
+/**
+ * `extra_hosts` takes precedence over the names of services. This is only a warning, since the machine may run another
+ * server.
+ */
 function shadowedNameProblem(
   context: CheckContext,
   link: ConfiguredLink,
@@ -149,7 +152,7 @@ function shadowedNameProblem(
   };
 }
 
-/** A link among services of which none is evidently the master. */
+/** Checks a link among services of which none is evidently the master. */
 export function masterlessLinkProblem(
   context: CheckContext,
   link: ConfiguredLink,

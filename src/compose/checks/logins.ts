@@ -184,7 +184,10 @@ function requiredLogin(context: CheckContext, link: LoginLink): RequiredLogin | 
   return neededLogin;
 }
 
-/** Unless `to` confirms what we have read of it, a password that may work stays. One that works is never removed. */
+/**
+ * Whether a password in the files stays. One that may work stays unless the master confirms what we have read of it,
+ * and one that works is never removed.
+ */
 function keepsPassword(
   context: CheckContext,
   link: LoginLink,

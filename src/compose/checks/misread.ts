@@ -31,7 +31,7 @@ export function findMisreadSettings(setup: ComposeSetup, live: LiveState): Misre
 function contradictedSettings(member: ServerMember, live: LiveState): string[] {
   const { node, start } = member;
   const { changedSinceStart, settings = {}, configFile } = node?.evidence ?? {};
-  // No repair and no failover changes these.
+  // No repair and no failover changes these settings.
   if (hasOtherPassword(member, live)) return ['requirepass'];
   if (differsFromRunning(start, 'cluster-enabled', 'no', settings['cluster-enabled']))
     return ['cluster-enabled'];
@@ -109,7 +109,7 @@ function hasOtherMaster({ node, start }: ServerMember): boolean {
   return setting === undefined || isOtherHost;
 }
 
-/** The setup in which what we have misread is unknown. */
+/** Returns the setup with the misread settings marked as unknown. */
 export function withoutMisread(setup: ComposeSetup, misread: MisreadSettings): ComposeSetup {
   if (misread.size === 0) return setup;
   const members = setup.members.map((member): ComposeMember => {

@@ -1,6 +1,7 @@
 /**
- * On Linux, a mounted folder keeps its owner, so a server that is not root cannot write there. Docker Desktop lets it. A
- * running server shows which it is, so these are only for files that are judged by themselves.
+ * On Linux, a mounted folder keeps its owner, so a server that is not root cannot write there. Docker Desktop allows
+ * the write. A running server shows which case applies, so these checks are only for files that are judged by
+ * themselves.
  */
 import { isWithinPath } from '../../core/model/observed/evidence';
 import { type Text, text } from '../../core/model/text';
@@ -25,7 +26,7 @@ export const permissionProblems = (context: CheckContext): ComposeProblem[] =>
 const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
   imageNamed(member.baseImage)?.product === 'redis' && context.isAtLeast(member, 8, 0);
 
-/** Whether the official entry point gives up root for it. Before Redis 8, it does not for `redis-sentinel`. */
+/** Whether the official entry point gives up root for the server. Before Redis 8, it does not for `redis-sentinel`. */
 function dropsRoot(context: CheckContext, member: ServerMember): boolean {
   const { service, baseImage } = member;
   if (imageNamed(baseImage)?.family !== 'official') return false;

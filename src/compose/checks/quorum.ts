@@ -13,14 +13,17 @@ import { isNamedLikeReplica, seemsToRunRedis } from './groups';
 import { type ConfiguredLink, configuredLinksIn } from './links';
 import { isOnHost } from './reach';
 
-/** Whether `--scale` can start several containers of it. */
+/** Whether `--scale` can start several containers of the service. */
 const canBeScaled = ({ service }: ComposeMember): boolean =>
   !service.resolvedValues.has('container_name') &&
   service.networkMode === '' &&
   service.ports.every(({ published }) => published === undefined) &&
   service.networks.every(({ address }) => address === undefined);
 
-/** Libraries test discovery with sentinels that have no replica to promote. What would hinder a failover is no fault there. */
+/**
+ * Whether there may be a replica to promote. Libraries test discovery with sentinels that have none, and an obstacle to
+ * a failover is no problem there.
+ */
 export const mayFailOver = ({ data, setup }: CheckContext): boolean =>
   data.some(({ start }) => effectiveSetting(start, 'replicaof')) ||
   data.length > 1 ||

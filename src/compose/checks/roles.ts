@@ -23,7 +23,7 @@ export function predictRoles(context: CheckContext): NextStartRoles {
   const links = configuredLinksIn(context);
   const { currentMaster } = context;
   if (!context.isLive) return { links, predictedMaster: context.group.master, master: context.group.master };
-  // What a script starts is taken to keep its role.
+  // A server that a script starts is taken to keep its role.
   const startsAsMaster = (member: ComposeMember): boolean =>
     isServer(member)
       ? !member.start.isSentinel && !effectiveSetting(member.start, 'replicaof')
@@ -62,8 +62,8 @@ export function roleProblems(context: CheckContext, roles: NextStartRoles): Comp
   const problems = linkProblems(context, master);
   if (!predictedMaster || predictedMaster === master)
     return [...problems, ...asProblems(master, emptyStartProblem(context, master))];
-  // Swapping roles means removing `replicaof` from one service and adding it to another.
-  // Doing only one of these would leave two masters or none, so every node has to be editable (see `isStuck`).
+  // Swapping roles means removing `replicaof` from one service and adding it to another. Doing only one of these would
+  // leave two masters or none, so every node has to be editable (see `cannotEditAll`).
   const losesData = isOutdated(context, predictedMaster) && isServer(master) && keepsData(master);
   const hasUnreadNode = context.runningNodes.some(
     ({ id, container }) => container && !context.nodes.some(({ node }) => node?.id === id),

@@ -1,4 +1,7 @@
-/** Compares a line with the settings that real servers take. Nothing that is said here quotes a value: any may be a password. */
+/**
+ * Compares a line with the settings that real servers take. No message here quotes a value, because any value may be a
+ * password.
+ */
 import {
   isModuleSetting,
   KNOWN_SETTINGS,
@@ -37,7 +40,7 @@ export const closestKnownSetting = (name: string): string | undefined =>
 /** The table begins with Redis 6.2. Older servers have other names, and take any text for some numbers. */
 const isOlderThanTable = ({ baseImage }: ServerMember): boolean => (versionInTag(baseImage)?.major ?? 6) < 6;
 
-/** Where the table ends, such as `Redis 8.8`, if the image may be newer than that. */
+/** The last version that the table covers, such as `Redis 8.8`, if the image may be newer than that. */
 function tableEndIfImageNewer({ baseImage }: ServerMember): string | undefined {
   const version = versionInTag(baseImage);
   const product = version?.product ?? (/valkey[^/]*$/.test(baseImage) ? 'valkey' : 'redis');

@@ -24,9 +24,9 @@ import {
 
 interface ComparedSetting {
   readonly name: string;
-  /** What a server has if nothing sets it; undefined if that depends on its image. */
+  /** The server's value if nothing sets it; undefined if that depends on its image. */
   readonly defaultValue: string | undefined;
-  /** Undefined if the node does not tell. */
+  /** Reads the running value; undefined if the node does not report it. */
   readonly runningValueOf: (node: NodeSnapshot) => string | number | undefined;
 }
 
@@ -37,8 +37,8 @@ const reportedSetting = (name: SettingName, defaultValue: string | undefined): C
 });
 
 /**
- * Ignores a running value for which `isFault` holds: one that shuts out the other nodes must not be copied into the
- * files.
+ * Ignores a running value for which `isHarmful` holds: a value that shuts out the other nodes must not be copied into
+ * the files.
  */
 const ignoringValues = (
   compared: ComparedSetting,
@@ -132,7 +132,10 @@ const SETTING_REPAIRS: readonly RepairKind[] = [
   'setSentinelTimes',
 ];
 
-/** What the repairs of the present findings would set, by node id and setting. Advice and choices count only if named. */
+/**
+ * The values that the repairs of the present findings would set, by node id and setting. Advice and choices count only
+ * if named.
+ */
 function plannedValues({ live }: CheckContext): Map<string, { value: string; finding: Finding }> {
   const relevantFindings = live.findings.filter(
     (candidate) =>
@@ -167,7 +170,7 @@ export function settingProblems(context: CheckContext): ComposeProblem[] {
   const plannedByKey = plannedValues(context);
   return checkEachMember(context.nodes, (member) => {
     const { node, start } = member;
-    // What we have changed to hold off a failover is not meant to last.
+    // The settings that we have changed to hold off a failover are not meant to last.
     if (!node || node.evidence?.hold) return [];
     const comparedSettings = start.isSentinel
       ? monitoredMasterNames(node).flatMap(sentinelSettings)
@@ -209,8 +212,9 @@ const OWNER_CHOICE_SETTINGS =
   /^(?:sentinel (?:down-after-milliseconds|failover-timeout) |cluster-node-timeout$|replica-read-only$)/;
 
 /**
- * Whether the files may be given a value that the running server has. Unless our own repair has set it, somebody else has,
- * perhaps for a moment, or we have misread the files. Nothing is removed for that, and no choice is overwritten.
+ * Whether the files may be given a value that the running server has. Unless our own repair has set the value, somebody
+ * else has, perhaps for a moment, or we have misread the files. In that case, no setting is removed, and no choice is
+ * overwritten.
  */
 function mayAdoptRunningValue(
   context: CheckContext,

@@ -47,7 +47,7 @@ function locationOf({ service, start }: ServerMember, path: string | undefined):
     : undefined;
 }
 
-/** @param others the servers that may share it */
+/** @param others the servers that may share the file */
 function isFileShared(
   { setup }: CheckContext,
   member: ServerMember,

@@ -200,7 +200,7 @@ function missingShellProblem(member: ComposeMember): ProblemDetails | undefined 
   };
 }
 
-/** A mounted script that is started by its name. */
+/** Checks a mounted script that is started by its name. */
 function notExecutableProblem(
   { setup: { machine } }: CheckContext,
   member: ComposeMember,
@@ -242,7 +242,7 @@ function startWithShellChanges(
   return [rewriteChange(member, span, shell + separator + path, description)];
 }
 
-/** What separates an item of a list from a new one before it. */
+/** The text that separates an item of a list from a new item before it. */
 function itemSeparator(content: string, { start }: SourceSpan): string {
   const linePrefix = content.slice(lineStart(content, start), start);
   return /^\s*-\s+$/.test(linePrefix) ? lineBreakOf(content) + linePrefix : ', ';

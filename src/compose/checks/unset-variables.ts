@@ -1,4 +1,4 @@
-/** Drops what would be concluded from a variable that is not set. */
+/** Drops the conclusions that would rest on a variable that is not set. */
 
 import { type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
@@ -11,7 +11,7 @@ import type { CheckContext, ComposeProblem } from './check-context';
 import { isSetupHelper, seemsToRunRedis } from './groups';
 import { networkOwner } from './reach';
 
-/** Whether a change would write what stands for an unknown value. */
+/** Whether a change would write the placeholder of an unknown value. */
 function writesUnknownValue(change: ServiceChange): boolean {
   if (change.kind === 'setting')
     return change.values?.some((one) => typeof one === 'string' && hasUnknownPart(one)) === true;
@@ -65,7 +65,7 @@ export function withoutGuessedProblems(
   });
 }
 
-/** Why a value is unknown, for what was not checked. */
+/** Says why a value is unknown, for the list of things that were not checked. */
 export const whyUnknown = (words: readonly Word[]): Text =>
   words.some(({ chars }) => chars.some(({ isUnknown, unset }) => isUnknown && unset))
     ? text('a variable is not set')

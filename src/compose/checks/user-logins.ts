@@ -17,14 +17,14 @@ import { accessOf, type CheckContext } from './check-context';
 
 export interface RequiredLogin {
   readonly user: string | undefined;
-  /** `hidden`: there is one, but no file has it. */
+  /** `hidden`: there is a password, but no file has it. */
   readonly password: Word | 'hidden' | undefined;
 }
 
 /** A replica or a sentinel, and the server to which it has to log in. */
 export interface LoginLink {
   readonly member: ServerMember;
-  /** Set if it is a sentinel. */
+  /** Set if the member is a sentinel. */
   readonly masterName: string | undefined;
   readonly to: ServerMember;
 }
@@ -33,7 +33,7 @@ type LinkCommand = (typeof REPLICA_COMMANDS | typeof SENTINEL_COMMANDS)[number];
 
 const ADMIN_CATEGORIES = ['@admin', '@slow', '@dangerous'];
 
-/** As COMMAND INFO lists them. */
+/** The ACL categories of each command, as COMMAND INFO lists them. */
 const ACL_CATEGORIES: Readonly<Record<LinkCommand, readonly string[]>> = {
   psync: ADMIN_CATEGORIES,
   replconf: ADMIN_CATEGORIES,
@@ -101,8 +101,8 @@ export function loginOfPasswordOwner({ member, to }: LoginLink, password: Word):
 }
 
 /**
- * The login that a repair would give a node whose master rejects it. The patch has to agree with that repair, since it
- * is shown before it and written after it.
+ * The login that a repair would give a node whose master rejects it. The patch has to agree with that repair, since the
+ * patch is shown before the repair and written after it.
  * @param fileLogin the login in the node's files, which stays if it works
  */
 export function loginOfRepair(

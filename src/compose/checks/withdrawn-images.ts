@@ -9,7 +9,10 @@ import { spansOf, withoutEmptyMarks } from '../../core/startup/traced';
 import type { ComposeMember } from '../setup';
 import type { ComposeProblem } from './check-context';
 
-/** Some of these still have `latest`. Nothing is known of a mirror, a digest, or a tag from a variable that is not set. */
+/**
+ * Matches the withdrawn images. Some of them still have `latest`. Nothing is known of a mirror, a digest, or a tag from
+ * a variable that is not set.
+ */
 const WITHDRAWN_IMAGE_PATTERN =
   /^(?:(?:index\.|registry-1\.)?docker\.io\/)?bitnami\/(?:(?:redis|valkey)(?:-cluster|-sentinel)?|redis-exporter):\d[\w.-]*$/;
 
@@ -20,7 +23,7 @@ function hasFrozenCopy(image: string): boolean {
   return !isVersionAtLeast(version, 8, version.product === 'redis' ? 3 : 2);
 }
 
-/** It is only a warning, because the engine may still have the image. */
+/** This is only a warning, because the engine may still have the image. */
 export function withdrawnImageProblem(member: ComposeMember): ComposeProblem | undefined {
   const { service, baseImage } = member;
   if (!WITHDRAWN_IMAGE_PATTERN.test(baseImage)) return undefined;

@@ -37,7 +37,7 @@ export class DraftEditor {
 
   /**
    * Makes all of the changes, or none.
-   * @param plannedChanges all that the patch is to make, of which an edit of something shared may make several
+   * @param plannedChanges all changes that the patch is to make; an edit of something shared may make several of them
    */
   apply(
     original: PatchDraft,

@@ -332,7 +332,7 @@ export class EditCandidateFinder {
     return [...candidates, ...additions];
   }
 
-  /** Variables may stand for any part of a port, so each place for the address is tried. */
+  /** Variables may stand for any part of a port, so each position for the address is tried. */
   #publishLocally({ target, published }: ServicePort): EditCandidate[] {
     const { node } =
       this.#service.ports.find((one) => one.target === target && one.published === published) ?? {};

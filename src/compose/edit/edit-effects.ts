@@ -1,4 +1,4 @@
-/** What an edit has done, as the files show when they are read again. */
+/** The effects of an edit, as the files show them when they are read again. */
 
 import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
@@ -80,7 +80,7 @@ export function isChangeApplied(change: ServiceChange, setup: ComposeSetup): boo
   }
 }
 
-/** All that a service means, in parts that can change one by one. */
+/** The meaning of a service, in parts that can change one by one. */
 function aspectsOf({ service, start }: ComposeMember): Map<string, string> {
   const aspects = new Map(service.resolvedValues);
   const isByVariables = start.kind !== 'server' || start.variables !== undefined;
@@ -186,7 +186,7 @@ function changesNothingElse(
   });
 }
 
-/** What an edit does besides the allowed changes. It completes “because …”. */
+/** Describes what an edit does besides the allowed changes. The text completes “because …”. */
 export function sideEffectOf(
   edits: EditCandidate,
   step: ServiceChange,

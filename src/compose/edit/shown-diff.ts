@@ -79,7 +79,10 @@ const variableNameIn = (line: string): string =>
     .replace(/[=:].*/s, '')
     .trim();
 
-/** Two passwords look the same once they are masked. @param maskedLine both lines, masked */
+/**
+ * Marks the passwords that have changed, because two passwords look the same once they are masked.
+ * @param maskedLine both lines, masked
+ */
 function withChangesMarked(maskedLine: string, before: string, after: string): string {
   const [start = '', ...parts] = maskedLine.split(MASK);
   const maskedPartsIn = (line: string): string[] => {
@@ -135,7 +138,7 @@ function maskedLines(
   return applyTextEdits(content, edits).split('\n').map(maskKnownPasswords);
 }
 
-/** A reference to a variable, or what is masked already. */
+/** Matches a reference to a variable, or text that is masked already. */
 const REFERENCE_OR_MASK = new RegExp(String.raw`\$+(?:\{\w+\}|[A-Z_][A-Z_\d]*\b)|${MASK}`, 'g');
 
 /** Masks what looks like a password, unless that would only hide a reference to a variable or the punctuation around it. */

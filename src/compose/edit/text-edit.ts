@@ -1,4 +1,4 @@
-/** Edits of single places in a file, which leave the rest of it as it is. */
+/** An edit of one position in a file, which leaves the rest of the file as it is. */
 
 import { distinctBy } from '../../core/model/util/collections';
 import type { SourceSpan, Word } from '../../core/startup/traced';
@@ -42,7 +42,9 @@ export function spanOfWords(words: readonly Word[]): SourceSpan | undefined {
   return first && last && { ...first, end: last.end };
 }
 
-/** What YAML would read as something else, or where it would end a value, unless that has quotes. */
+/**
+ * Matches text that YAML would read as something else, or at which it would end a value, unless the value has quotes.
+ */
 const YAML_SPECIAL_PATTERN = /: | #|:$|^[-?!&*|>'"%@`#{[]|^(?:|y|n|yes|no|on|off|true|false|null|~)$/i;
 
 /** Replaces text, and escapes or quotes the new text as the YAML value around it needs. */

@@ -48,7 +48,7 @@ function toBlockLines(value: PlainYaml, indentStep: string): string[] {
   });
 }
 
-/** By how much a file indents each level. */
+/** The indentation that a file uses for each level. */
 const indentStepOf = (content: string): string =>
   /^[^\s#].*:.*\r?\n(?:\s*(?:#.*)?\n)*( +)\S/m.exec(content)?.[1] ?? '  ';
 

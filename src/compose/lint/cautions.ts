@@ -1,4 +1,4 @@
-/** What the owner of a project has to know before it starts with a fix. */
+/** The cautions that the owner of a project has to know before starting it with a fix. */
 
 import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
 import { versionInTag } from '../../core/model/images/server-version';
@@ -60,7 +60,7 @@ export function briefFixCost(fix: LintFix): Text | undefined {
   return fix.fixed.some(({ risk }) => risk) ? text('needs your review') : undefined;
 }
 
-/** The same for the patch of a running project. */
+/** The greatest cost of a running project's patch, in a few words. */
 export function briefPatchCost({ review, diff }: ComposePatch): Text | undefined {
   if (review?.steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0))
     return text('may delete keys');

@@ -17,7 +17,7 @@ import { riskOfFix } from './fix-risk';
 import { missingVariableProblems } from './missing-variables';
 
 export interface FilesCheck extends StartCheck {
-  /** The profiles that start what was not checked, or a part of it. */
+  /** The profiles that start the services that were not checked, or some of them. */
   readonly uncheckedProfiles: readonly string[];
 }
 

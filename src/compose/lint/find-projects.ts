@@ -11,7 +11,7 @@ import { readYaml, yamlNodeAt } from '../read/yaml-tree';
 import { defaultProject, type ProjectChoice } from './project-choice';
 import { includedFilesOf, isComposeFileName, projectOfFile, seemsToHaveTopology } from './project-of-file';
 
-/** All paths are absolute. */
+/** The files, folders and options that select projects. All paths are absolute. */
 export interface ProjectSelection {
   /** Files and folders. */
   readonly paths: readonly string[];
@@ -25,7 +25,10 @@ export interface ProjectSelection {
 
 export interface FoundProject {
   readonly choice: ProjectChoice;
-  /** False if a search has found it, and it shows no sign of a topology, nor invalid YAML beside Redis. Then it need not be readable. */
+  /**
+   * False if a search has found the project, and it shows no sign of a topology, nor invalid YAML beside Redis. Such a
+   * project need not be readable.
+   */
   readonly isRelevant: boolean;
 }
 
@@ -173,7 +176,7 @@ function filesInComposeFileVariable(
   return (files ?? []).filter((file) => machine.kindOf(file) === 'file');
 }
 
-/** False also if it cannot be read: judging it says why. */
+/** Also false if the file cannot be read, because linting it then says why. */
 function definesNoServices(file: string, machine: ProjectFiles): boolean {
   const content = machine.read(file);
   const roots = content === undefined ? undefined : tryRead(() => readYaml(file, content));

@@ -67,13 +67,14 @@ export function membersEndangeredBy(
 }
 
 /**
- * Lets a `redis-cli --cluster create` without replicas succeed. It refuses nodes that have keys or a cluster, and only
- * gives the others slots. In a script, a login or a success would also reach the commands around it.
+ * Whether a fix lets a `redis-cli --cluster create` without replicas succeed. That command refuses nodes that have keys
+ * or a cluster, and only gives the others slots. In a script, a login or a success would also reach the commands around
+ * it.
  */
 const isPlainCreation = ({ member }: ComposeProblem): boolean =>
   isClusterCreator(member) && !isInScript(member) && clusterReplicasOption(member.start.launch) === 0;
 
-/** What a problem's fix may cost, in a line. Undefined if it is safe. */
+/** Describes in a line what a problem's fix may cost. Undefined if the fix is safe. */
 export function riskOfFix(problem: ComposeProblem, groups: readonly TopologyGroup[]): Text | undefined {
   const { rule, changes, isUncertain, risk } = problem;
   const { fix, safeFor } = LINT_RULE_INFO[rule];
@@ -91,6 +92,6 @@ export function riskOfFix(problem: ComposeProblem, groups: readonly TopologyGrou
   return risk ? text('{0} {1}', cost, risk) : cost;
 }
 
-/** Of a problem that {@link riskOfFix} has judged. */
+/** The problem must have been judged by {@link riskOfFix}. */
 export const hasSafeFix = (problem: ComposeProblem): boolean =>
   canBePatched(problem) && !problem.isUncertain && !problem.risk;

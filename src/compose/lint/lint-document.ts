@@ -2,7 +2,7 @@ import { notePart, type ReportDocument, type ReportSection } from '../../core/do
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { isPartialResult, type LintResult } from './lint-result';
 
-/** The check of a project as a report, with what a list of problems leaves out. */
+/** The check of a project as a report, including the facts that a list of problems leaves out. */
 export function lintDocument(
   name: string,
   result: LintResult,

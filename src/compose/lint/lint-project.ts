@@ -38,7 +38,7 @@ export interface LintOptions {
   readonly log: Log;
 }
 
-/** What Compose says about a fix. */
+/** Compose's verdict on a fix. */
 export type ComposeConfirmation =
   /** `incomplete`: Compose cannot read the project even without the fix, as when a variable or an env file is missing. */
   | { readonly kind: 'confirmed' | 'noCompose' | 'incomplete' }
@@ -59,7 +59,10 @@ export class ProjectLint {
   readonly #labels: ProjectLabels;
   #neighbors: readonly ProjectLint[] | undefined;
 
-  /** Starts no process. @throws Failure if a file cannot be read; UnreadableFile if that is due to a place in it */
+  /**
+   * Starts no process.
+   * @throws Failure if a file cannot be read; UnreadableFile if that is due to a position in the file
+   */
   constructor(
     readonly choice: ProjectChoice,
     private readonly options: LintOptions,
@@ -103,7 +106,11 @@ export class ProjectLint {
     return carefulAttempt.fix ? carefulAttempt : { ...carefulAttempt, refused: { fix, file: harmedFile } };
   }
 
-  /** The files with the comments that accept a problem; undefined if those would not. Writes nothing. @throws Failure */
+  /**
+   * The files with the comments that ignore a problem; undefined if the comments would not have that effect. Writes
+   * nothing.
+   * @throws Failure
+   */
   filesIgnoring({ id, rule, services }: LintProblem): PatchedFile[] | undefined {
     const files = withIgnoreComments(this.#linter.setup, rule, services);
     if (!files.every(({ path }) => this.#machine.mayWrite(path))) return undefined;
@@ -216,8 +223,8 @@ const isSameProblem = (a: LintProblem, b: LintProblem): boolean =>
   a.rule === b.rule && a.setting === b.setting;
 
 /**
- * An edit may change a service of another project only to cure a problem that it has there too. What is right with one
- * overlay may be wrong without it.
+ * An edit may change a service of another project only to fix a problem that the service has there too. What is right
+ * with one overlay may be wrong without it.
  */
 function isHarmed(before: Linter, after: Linter, { files, ownFiles, mustBeSafe }: SharedEdit): boolean {
   const isInFixedProject = ({ service }: ComposeMember): boolean => ownFiles.includes(service.span.file);

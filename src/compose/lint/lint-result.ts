@@ -3,9 +3,9 @@ import type { Text } from '../../core/model/text';
 import type { FilePosition } from '../../core/startup/traced';
 import type { LintRule } from '../rules';
 
-/** What a project's files say about it, without any container. No text in it has a password. */
+/** The result of checking a project's files, without any container. No text in it has a password. */
 export interface LintResult {
-  /** By file and line. */
+  /** Sorted by file and line. */
   readonly problems: readonly LintProblem[];
   /** Each completes “Not checked: …”. */
   readonly notChecked: readonly Text[];
@@ -23,24 +23,24 @@ export interface LintProblem {
   /** The same for this problem after an edit elsewhere in the files. */
   readonly id: string;
   readonly rule: LintRule;
-  /** What it is about, if a service can have several problems of this rule. */
+  /** The subject of the problem, if a service can have several problems of this rule. */
   readonly setting: string | undefined;
   /** An error is certain from the files. A warning depends on the machine, or on how the project is used. */
   readonly severity: 'error' | 'warning';
   /** One sentence, without a full stop. */
   readonly what: Text;
   readonly place: FilePosition;
-  /** The services that have this problem. Those of an error have it because of this one place. */
+  /** The services that have this problem. For an error, they all have it because of this one position. */
   readonly services: readonly string[];
   /** Whether a fix can be tried. It may still turn out to be impossible. */
   readonly mayBeFixed: boolean;
   /** Whether that fix corrects a certain error in place, and can change nothing else. */
   readonly fixIsSafe: boolean;
-  /** What it may cost otherwise, in a sentence. That is also the last line of the cure. */
+  /** The possible cost of a fix that is not safe, in a sentence. It is also the last line of `cure`. */
   readonly risk: Text | undefined;
   /** Why the fix was tried, but not made. */
   readonly withheld?: Text;
-  /** What cures it: each edit in words, or advice. */
+  /** How to fix the problem: each edit in words, or advice. */
   readonly cure: readonly Text[];
 }
 
@@ -54,7 +54,7 @@ export interface FixAttempt {
   readonly withheld: ReadonlyMap<string, Text>;
 }
 
-/** The same problems, but those whose fix is withheld say why. */
+/** Adds the reason to each problem whose fix is withheld. */
 export const withWithheldReasons = (result: LintResult, withheld: FixAttempt['withheld']): LintResult => ({
   ...result,
   problems: result.problems.map((problem) => {
@@ -68,9 +68,9 @@ export interface LintFix {
   readonly files: readonly PatchedFile[];
   /** A unified diff, without passwords. */
   readonly diff: string;
-  /** What it changes, in a few words: the title of a Quick Fix. */
+  /** The change in a few words, as the title of a Quick Fix. */
   readonly title: Text;
-  /** The reasons for its edits, with their places before the fix. */
+  /** The problems that the edits fix, with their positions before the fix. */
   readonly fixed: readonly LintProblem[];
   /** The result of checking the files again after the fix. */
   readonly result: LintResult;

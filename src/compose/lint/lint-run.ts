@@ -28,7 +28,7 @@ import {
   withWithheldReasons,
 } from './lint-result';
 
-/** What has become of a project's fix. */
+/** The outcome of a project's fix. */
 export type FixOutcome =
   | { readonly kind: 'planned'; readonly fix: LintFix; readonly atStake: () => readonly ServerToBackUp[] }
   | {
@@ -42,7 +42,7 @@ export type FixOutcome =
 
 export interface LintedProject {
   readonly lint: ProjectLint;
-  /** Of the files as they are at the end of the run. */
+  /** The result for the files as they are at the end of the run. */
   readonly result: LintResult;
   readonly outcome?: FixOutcome | undefined;
 }
@@ -51,7 +51,7 @@ export type LintRunScope = Exclude<FixScope, LintProblem>;
 
 export interface LintRun extends Omit<ProjectSearchResult, 'projects'> {
   readonly projects: readonly LintedProject[];
-  /** The gentlest fix that would change a file, where that was asked. */
+  /** The gentlest scope in which a fix would change a file; set by `withNextFix`. */
   readonly nextFix?: LintRunScope | undefined;
 }
 
@@ -77,7 +77,7 @@ export function lintProjects(selection: ProjectSelection, options: LintOptions):
   return {
     ...searchResult,
     projects,
-    // What lies beyond a limit may be a topology, however the file was found.
+    // A file that exceeds a limit may define a topology, however the file was found.
     unreadable: unreadable.map((one) => (isBeyondLimit(one.failure) ? { ...one, isRelevant: true } : one)),
   };
 }
@@ -139,7 +139,7 @@ export function planFixes(
 }
 
 /**
- * Plans each fix on what those before it have written, and first backs up the data that it could cost.
+ * Plans each fix on the files that the fixes before it have written, and first backs up the data that it could cost.
  * @param operation its signal keeps further fixes from being written
  * @param stopsServers whether running servers may be stopped with their backups
  * @throws Failure

@@ -25,14 +25,14 @@ export interface FixJson {
   readonly written: boolean;
   /** Whether Compose has checked what was written. */
   readonly confirmed: boolean;
-  /** Why it has not. */
+  /** Why Compose has not checked it. */
   readonly unconfirmed?: string | undefined;
-  /** Why it was not written, or must not be. */
+  /** Why the fix was not written, or must not be. */
   readonly failure?: string | undefined;
   readonly files: readonly string[];
-  /** With masked passwords. */
+  /** The unified diff, with masked passwords. */
   readonly diff: string;
-  /** With their places before the fix. */
+  /** The fixed problems, with their positions before the fix. */
   readonly fixed: readonly ProblemJson[];
   readonly cautions: readonly string[];
   /** If it was written: a sentence for each backup that was made first, or that the user has done without. */
@@ -61,7 +61,7 @@ export interface UnreadableFileJson {
 export interface LintJson {
   readonly projects: readonly ProjectJson[];
   readonly unreadable: readonly UnreadableFileJson[];
-  /** What belongs to no project. */
+  /** The unchecked files that belong to no project. */
   readonly notChecked: readonly string[];
   /** A problem in a file that several projects share counts once. */
   readonly errors: number;

@@ -36,7 +36,7 @@ export function defaultProject(
   };
 }
 
-/** With the name that Compose would give the project. @throws Failure */
+/** The labels of a project, with the name that Compose would give it. @throws Failure */
 export function projectLabelsOf(choice: ProjectChoice, machine: ComposeMachine): ProjectLabels {
   const labels = {
     ...choice,

@@ -20,7 +20,7 @@ import { defaultProject, type ProjectChoice, projectLabelsOf } from './project-c
 export const isComposeFileName = (name: string): boolean =>
   /^(?:(?:docker-)?compose(?!r\.).*|.+[-.]compose)\.ya?ml$/i.test(name);
 
-/** For a file that is not read as a project. */
+/** A guess from the text, for a file that is not read as a project. */
 export const seemsToHaveTopology = (content: string): boolean =>
   /redis|valkey/i.test(content) &&
   /replicaof|slaveof|sentinel|replication_mode|cluster-enabled|(?:redis|valkey)[-_]?(?:replica|slave|cluster)/i.test(
@@ -77,8 +77,8 @@ function projectWithBaseFiles(
 }
 
 /**
- * The files that a project takes in by `include` or `extends`, and that are judged with it. None if it cannot be read:
- * judging it says why.
+ * The files that a project takes in by `include` or `extends`, and that are linted with it. There are none if the
+ * project cannot be read, because linting it then says why.
  */
 export function includedFilesOf(choice: ProjectChoice, machine: ComposeMachine): string[] {
   if (!choice.files.some((file) => /\b(?:include|extends)\b/.test(machine.read(file) ?? ''))) return [];
@@ -126,8 +126,8 @@ function findIncludingSibling(
 }
 
 /**
- * What a file may be meant to lie on, the likeliest first: `a.yml` for `a.prod.yml`, then the default file. The default
- * override is for development, so it comes last.
+ * The files that a file may be an overlay of, the likeliest first: `a.yml` for `a.prod.yml`, then the default file. The
+ * default override is for development, so it comes last.
  */
 function possibleBasesOf(file: string, machine: ComposeMachine): string[][] {
   const firstExisting = (names: readonly string[]): string[] =>

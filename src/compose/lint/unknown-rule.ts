@@ -1,7 +1,7 @@
 import { closest, distance } from 'fastest-levenshtein';
 import { LINT_RULES } from '../rules';
 
-/** What to say about an id that no rule has. It does not repeat the id. */
+/** Returns the message for an id that no rule has. The message does not repeat the id. */
 export function describeUnknownRule(id: string): string {
   const lowerCaseId = id.toLowerCase();
   const nearest = closest(lowerCaseId, LINT_RULES);

@@ -23,8 +23,8 @@ import type { ProjectFiles } from './project-files';
 type Profiles = readonly string[] | undefined;
 
 /**
- * Why a patch must not be applied to a project; undefined if Compose accepts it with each choice of profiles with which it
- * accepts the present files, and sees the same changes as we do.
+ * Returns why a patch must not be applied to a project; undefined if Compose accepts it with each choice of profiles
+ * with which it accepts the present files, and sees the same changes as we do.
  * @param resolved the present project as Compose resolves it with the active profiles
  */
 export async function findComposeObjection(
@@ -109,7 +109,7 @@ function choicesOfProfiles({ before, after: project }: ProjectBeforeAndAfter): P
 
 const SCRATCH_PREFIX = 'topology-lab-patch-';
 
-/** No check takes this long, so an older copy is that of a process that was killed. ms */
+/** No check takes this long, so an older copy is that of a process that was killed. */
 const MAX_SCRATCH_AGE_MS = 600_000;
 
 /** A private copy of the files that Compose reads, in which it can check a patch before any file of the user changes. */
@@ -120,9 +120,9 @@ interface ScratchProject {
 }
 
 /**
- * Each file lies at its whole original path, so that relative paths lead to the same places. Only the user can open the
+ * Each file lies at its whole original path, so that relative paths lead to the same files. Only the user can open the
  * copy, and it is removed afterwards.
- * @param folders those that have to exist
+ * @param folders the folders that have to exist
  * @throws Failure
  */
 export async function withScratchProject<T>(

@@ -7,7 +7,7 @@ import { explicitProfilesOf } from './compose-config';
 import { findDefaultFiles, normalizeProjectName } from './project-defaults';
 
 /**
- * A command for the folder in which Compose was run.
+ * Formats a command for the folder in which Compose was run.
  * @param composeCommand the words that start Compose
  * @param engineOptions the options of `docker` that select the engine
  */

@@ -38,7 +38,7 @@ export class ComposeCli {
   #commands: readonly (readonly string[])[] = COMPOSE_COMMANDS;
   #formatOptions: readonly string[] = ['--format=json'];
 
-  /** @param mask hides passwords in what Compose says */
+  /** @param mask hides passwords in Compose's output */
   constructor(private readonly mask: (output: string) => string) {}
 
   /** The command that starts Compose, such as `docker compose`. Known after the first request. */
@@ -47,9 +47,10 @@ export class ComposeCli {
   }
 
   /**
-   * A project as `config` resolves it, with all that it prints among the services; undefined if Compose is not installed.
+   * A project as `config` resolves it, with all that it prints among the services; undefined if Compose is not
+   * installed.
    * @param restorePaths turns the paths of a copy of the project into those of the project
-   * @throws Rejection, Failure
+   * @throws ComposeRejection, Failure
    */
   async resolve(
     request: ComposeConfigRequest,
@@ -69,7 +70,10 @@ export class ComposeCli {
     return readProject(labels, { resolve, read, variables: { COMPOSE_PROFILES: '*' } });
   }
 
-  /** By service: what Compose compares with a container's label to tell whether to replace it. @throws Failure */
+  /**
+   * By service, the hash that Compose compares with a container's label to tell whether to replace the container.
+   * @throws Failure
+   */
   async readConfigHashes(request: ComposeConfigRequest): Promise<Map<string, string>> {
     // For `config --hash`, Compose 1 contacts a Docker engine, which may not be the one that runs this project.
     if (this.#formatOptions.length === 0) return new Map();
@@ -91,7 +95,7 @@ export class ComposeCli {
     return this.#printProject(request, restorePaths);
   }
 
-  /** Empty if Compose does not know one of the options. */
+  /** Runs `docker compose config`. The result is empty if Compose does not know one of the options. */
   async #runConfig(
     { name, folder, files, envFiles, profiles, shellFolder = folder }: ComposeConfigRequest,
     options: readonly string[],
@@ -110,7 +114,7 @@ export class ComposeCli {
     // The labels name the env files that were used.
     delete env.COMPOSE_ENV_FILES;
     if (profiles?.length === 0) env.COMPOSE_PROFILES = '';
-    // Not in the project's folder, where Windows would look for the program first.
+    // Compose is not run in the project's folder, where Windows would look for the program first.
     const execOptions = {
       env,
       timeout: timeLimits.composeConfig,
@@ -141,7 +145,7 @@ export class ComposeCli {
   }
 }
 
-/** What Compose objects to, without its warnings, and without the values and lines that some of its messages quote. */
+/** Compose's error message, without its warnings, and without the values and lines that some of its messages quote. */
 export const composeErrorIn = (stderr: string): string =>
   stderr
     .split(/\r?\n/)

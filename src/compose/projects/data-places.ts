@@ -111,7 +111,7 @@ function withProjectName(file: KeptFile, defaultName: string, project: string): 
 
 const hostPathOf = ({ path, mount }: KeptFile): string => join(mount.source, path.slice(mount.target.length));
 
-/** A snapshot without data has only its header and a few fields. In bytes. */
+/** A snapshot without data has only its header and a few fields. */
 const MAX_EMPTY_SNAPSHOT_BYTES = 1024;
 
 async function mayExist(

@@ -16,7 +16,7 @@ import { type DataLocation, findDataLocations } from './data-places';
 export interface ProjectEngine {
   /** @returns undefined if the chosen engine does not exist, or is the built-in one @throws Failure */
   connect(): Promise<Engine | undefined>;
-  /** Is asked for only if the project has left something on the engine. */
+  /** Called only if the project has left something on the engine. */
   application(): Promise<Application>;
   /** For servers whose password is not in their configuration. */
   login?(): Promise<Login | undefined>;
@@ -142,7 +142,7 @@ export async function writeAfterBackups(
         failedLocations.push(location);
       });
     await check?.();
-    // In this order, a process that dies in between leaves no running server that the files have doomed.
+    // In this order, a process that dies in between leaves no running server whose data the new files would delete.
     if (stopsServers) await backups.stopServers(failedLocations);
     await write();
   } catch (error) {

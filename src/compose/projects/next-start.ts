@@ -9,8 +9,8 @@ import { UnreadableFile } from '../read/limits';
 import { projectsOnEngine } from './project-containers';
 
 /**
- * What `docker compose down` and `up` would make of a topology; undefined unless Compose has started it. Changes
- * nothing. If that cannot be found out, the result says why.
+ * Predicts the result of `docker compose down` and `up` for a topology; undefined unless Compose has started it.
+ * Changes nothing. If that cannot be found out, the result says why.
  * @param repairedFindings the findings that a repair has just removed
  * @param ignoredRules the rules whose problems the user accepts
  */

@@ -55,13 +55,13 @@ interface SavedData {
 
 type DataFilePaths = Pick<DataFolder, 'snapshotFile' | 'appendOnlyManifest'>;
 
-/** Where a helper container sees the mounts of a service. */
+/** The folder in which a helper container sees the mounts of a service. */
 const HELPER_MOUNT_ROOT = '/kept';
 
 interface CreatedBackup {
   readonly sourceName: string;
   readonly backup: Backup;
-  /** Whether its server goes on taking writes that the next start may delete. */
+  /** Whether the backup's server goes on taking writes that the next start may delete. */
   readonly isOvertaken?: boolean;
 }
 
@@ -128,12 +128,15 @@ export class ProjectBackups implements AsyncDisposable {
     return [...new Set(this.#serversToStop.map(({ location }) => location.name))];
   }
 
-  /** From now on, those servers take no writes, until they are stopped or this is disposed of. @throws Failure */
+  /**
+   * Keeps the servers that are to be stopped from taking writes, until they are stopped or this is disposed of.
+   * @throws Failure
+   */
   async blockWrites(): Promise<void> {
     for (const { node } of this.#serversToStop) await this.#writeBlocks.add(node);
   }
 
-  /** Leaves out those whose backup has failed. @throws Failure */
+  /** Leaves out the servers whose backup has failed. @throws Failure */
   async stopServers(failedLocations: readonly DataLocation[]): Promise<void> {
     const { monitor } = this.app;
     const servers = this.#serversToStop.filter(({ location }) => !failedLocations.includes(location));
@@ -188,8 +191,8 @@ export class ProjectBackups implements AsyncDisposable {
 
   /**
    * The data nodes in a container.
-   * @returns undefined if no server runs there, so that only files can have any
-   * @throws Failure if one does not respond: what it has in memory is unknown
+   * @returns undefined if no server runs there, so that only files can have data
+   * @throws Failure if a server does not respond, because the data in its memory is then unknown
    */
   async #findRunningServers(location: ContainerDataLocation): Promise<RunningServer[] | undefined> {
     const {
@@ -217,7 +220,7 @@ export class ProjectBackups implements AsyncDisposable {
       const { id, answer } = server.node;
       if (answer.kind !== 'data') continue;
       const { replication } = answer;
-      // Its master has the same data, and is backed up if the fix endangers it.
+      // The replica's master has the same data, and is backed up if the fix endangers it.
       const isSyncedReplica =
         replication.role === 'replica' && replication.link === 'up' && replication.readOnly;
       const hasOwnData =

@@ -10,7 +10,7 @@ import { firstOfEach, getOrCreate } from '../../core/model/util/collections';
 import type { ProjectLabels } from '../read/model';
 import type { ProjectContainer } from '../setup';
 
-/** Finds the files that Compose's labels name. It records paths as its own process saw them. */
+/** Finds the files that Compose's labels name. Compose records paths as its own process saw them. */
 export interface PathLabels {
   readonly workingDir: string;
   readonly configFiles: string;
@@ -22,7 +22,7 @@ export interface FileSystem {
   readonly exists: (file: string) => boolean;
 }
 
-/** How Windows and WSL name each other's paths. */
+/** Translates a path between the forms that Windows and WSL have for each other's paths. */
 function translateWslPath(labelPath: string, { path: { sep } }: FileSystem): string {
   if (sep === '\\')
     return labelPath.replace(/^\/mnt\/([a-z])(?:\/|$)/, (_, drive: string) => `${drive.toUpperCase()}:\\`);
@@ -63,7 +63,7 @@ export const CONFIG_HASH_LABEL = 'com.docker.compose.config-hash';
 export interface LabeledContainer extends ProjectContainer {
   readonly configHash: string | undefined;
   readonly imageId: string;
-  /** The paths on the machine that it has mounted. */
+  /** The paths on the machine that the container has mounted. */
   readonly binds: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** What Compose takes if no option says otherwise. */
+/** The defaults that Compose uses if no option says otherwise. */
 import { delimiter } from 'node:path';
 import type { ComposeMachine, ComposeProject } from '../read/model';
 

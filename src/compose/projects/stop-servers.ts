@@ -15,7 +15,7 @@ import type { ContainerDataLocation } from './data-places';
 
 export interface RunningServer extends NodeInTopology {
   readonly location: ContainerDataLocation;
-  /** Whether it has data that no master of its has. */
+  /** Whether the server has data that its master, if any, does not have. */
   readonly hasOwnData: boolean;
 }
 

@@ -11,7 +11,7 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
 /** The words of a command. Compose rejects one with an unclosed quote or a bare parenthesis; this reads on. */
 export const splitCommand = (command: TracedText): Word[] => splitWords(command).words;
 
-/** What Compose drops from a command; empty if it keeps all. */
+/** The part of a command that Compose drops; empty if it keeps all. */
 export function droppedPartOf(command: TracedText): TracedText {
   const { operator } = splitWords(command);
   return operator ? command.slice(command.indexOf(operator)) : [];
@@ -22,10 +22,10 @@ function splitWords(command: TracedText): { words: Word[]; operator?: TracedChar
   /** The characters of the current word, without and with its quotes. */
   let chars: TracedChar[] = [];
   let rawChars: TracedChar[] = [];
-  /** What ends the quotation or the substitution that is open. */
+  /** The character that ends the open quotation or substitution. */
   let closingChar = '';
   let backslash: TracedChar | undefined;
-  /** The place of the word's value, in case that is empty. */
+  /** Marks the position of the word's value, in case that is empty. */
   let emptyMark: TracedChar | undefined;
   const endWord = (): void => {
     if (rawChars.length > 0)

@@ -2,7 +2,10 @@
 import { textOf } from '../../core/startup/traced';
 import type { ComposeProject, ComposeService } from './model';
 
-/** What the checks use of a service, by the key that decides it, in a form that does not depend on how it is written. */
+/**
+ * The values of a service that the checks use, by the key that decides each, in a form that does not depend on how they
+ * are written.
+ */
 export function comparableValues(service: ComposeService): Map<string, string> {
   const { entrypoint, command, environment, mounts, networks, ports, dependsOn } = service;
   const values = {
@@ -94,7 +97,8 @@ const serviceIn = (project: ComposeProject, name: string): ComposeService | unde
   allServices(project).find((service) => service.name === name);
 
 /**
- * Where a patch changes a project in another way for Compose than for us, such as `services.cache.command`.
+ * The paths at which a patch changes a project in another way for Compose than for us, such as
+ * `services.cache.command`.
  * @param composeReadings what Compose has printed with some profiles
  */
 export function unintendedChanges(

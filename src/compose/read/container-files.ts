@@ -19,7 +19,7 @@ export { type ImageDefaults, resolveContainerPath };
 export const containerFileName = (containerId: string, path: string): string =>
   `container:${containerId}:${path}`;
 
-/** Where the machine has a file that a container sees through a bind mount. */
+/** The path on the machine of a file that a container sees through a bind mount. */
 export const bindSourceOf = (
   { source, target }: ServiceMount,
   path: string,
@@ -42,7 +42,7 @@ export const mayMount = ({ mounts }: Pick<ComposeService, 'mounts'>, file: strin
       (kind === 'bind' && isWithinPath(file.replaceAll('\\', '/'), source.replaceAll('\\', '/'))),
   );
 
-/** Whether what a container writes there outlasts `down` and `up`. */
+/** Whether a file that a container writes at this path outlasts `down` and `up`. */
 export function isPathPersistent(service: ComposeService, path: string): boolean {
   const mount = serviceMountAt(service, path);
   return mount !== undefined && mount.kind !== 'fresh' && !mount.isReadOnly;
@@ -56,8 +56,9 @@ export class ContainerFiles {
   readonly #files = new Map<string, FileState>();
 
   /**
-   * @param containerId of its present container, through which volumes and the files of other users can be read
-   * @param emptyVolumes those that are new, and so have what the image has in their place
+   * @param containerId the id of the service's present container, through which volumes and the files of other users
+   * can be read
+   * @param emptyVolumes the volumes that are new, and so have the image's content at their mount points
    */
   constructor(
     readonly service: ComposeService,
@@ -124,8 +125,8 @@ export class ContainerFiles {
   }
 
   /**
-   * What the image itself has at a path. Only an image listed in `startup/images.ts` is known to lack a file, and only
-   * if nothing was added that may be that file.
+   * The state of a path in the image itself. Only an image listed in `startup/images.ts` is known to lack a file, and
+   * only if nothing was added that may be that file.
    */
   #stateInStockImage(path: string): 'absent' | 'folder' | 'unseen' {
     const { service } = this;

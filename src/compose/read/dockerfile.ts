@@ -34,7 +34,7 @@ class BuildStage {
   readonly steps: DockerfileStep[] = [];
   defaults: ImageDefaults | undefined;
   folder: string;
-  /** Its ENV and ARG values. */
+  /** The stage's ENV and ARG values. */
   readonly variables = new Map<string, string>();
   hasOwnCommand = false;
 
@@ -47,7 +47,7 @@ class BuildStage {
     this.defaults &&= { ...this.defaults, ...changes };
   }
 
-  /** What cannot be expanded keeps its `$`. */
+  /** A reference that cannot be expanded keeps its `$`. */
   expand(source: string): string {
     return source.replace(/\$(?:(\w+)|\{(\w+)(?::-([^${}]*))?\})/g, (reference, bare, braced, fallback) => {
       const value = this.variables.get(bare ?? braced);
@@ -121,7 +121,7 @@ function applyInstruction(stage: BuildStage, instruction: string, argumentText: 
       stage.changeDefaults({ cmd: commandOf(argumentText) });
       break;
     case 'ENTRYPOINT':
-      // It resets the command of the base image.
+      // ENTRYPOINT resets the command of the base image.
       stage.changeDefaults({ entrypoint: commandOf(argumentText), ...(!stage.hasOwnCommand && { cmd: [] }) });
       break;
     case 'SHELL':

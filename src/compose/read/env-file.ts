@@ -28,7 +28,7 @@ export interface EnvFile {
 
 /**
  * Adds the variables of an env file to those of the files before it.
- * @param scope has the variables that it may refer to, which come before those of any env file
+ * @param scope has the variables that the file may refer to, which come before those of any env file
  * @throws UnreadableFile
  */
 export function readEnvFile(
@@ -49,7 +49,7 @@ export function readEnvFile(
   }
 }
 
-/** An empty value keeps its place, so that it can be edited. */
+/** An empty value keeps its position, so that it can be edited. */
 const orEmptyMark = (chars: TracedText, file: string, offset: number): TracedText =>
   chars.length > 0 ? chars : [{ char: '', spans: [{ file, start: offset, end: offset }] }];
 
@@ -99,7 +99,7 @@ const parseEnvFile = cachedByContent(
         content,
         reason,
       );
-    /** Takes some text, and notes the invisible characters that Compose does not allow in it. */
+    /** Consumes some text, and notes the invisible characters that Compose does not allow in it. */
     const consumeNotingStrayChars = (
       pattern: RegExp,
       isAllowed: (char: string) => boolean,

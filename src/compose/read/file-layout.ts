@@ -28,7 +28,7 @@ const FREE_FORM_KEYS = [
   'networks',
 ];
 
-/** Names what looks like a service, but stands next to `services:` or inside another service. */
+/** Names the entries that look like services, but stand next to `services:` or inside another service. */
 export function describeMisplacedServices(root: YamlMap): Text[] {
   const outside = root.items
     .filter((entry) => !NAMED_SECTIONS.includes(entry.key) && isService(entry))

@@ -79,7 +79,10 @@ export function interpolate(source: TracedText, scope: InterpolationScope, depth
   return parts.flat();
 }
 
-/** By the position of each opening brace. Compose skips the character after one, and stops at the end of a line. */
+/**
+ * The position of each closing brace, by that of its opening brace. Compose skips the character after an opening brace,
+ * and stops at the end of a line.
+ */
 function closingBraces(sourceText: string): Map<number, number> {
   const closingBraceIndexes = new Map<number, number>();
   let openIndexes: number[] = [];

@@ -34,7 +34,7 @@ const UNICODE_NAMES: Readonly<Record<string, string>> = {
   '\u200d': 'ZERO WIDTH JOINER',
 };
 
-/** For the brackets of a regular expression. */
+/** The characters, for use in the brackets of a regular expression. */
 export const INVISIBLE_CHARS = Object.keys(UNICODE_NAMES).join('');
 
 const INVISIBLE_PATTERN = new RegExp(`[${INVISIBLE_CHARS}]`, 'g');

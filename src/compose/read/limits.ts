@@ -14,10 +14,10 @@ export const MAX_FILE_BYTES = MB;
  */
 export const MAX_EXPANDED_CHARS = 4 * MB;
 
-/** What a value counts besides its text: about what indentation and punctuation would take. */
+/** The size that a value counts for besides its text: about what indentation and punctuation would take. */
 export const VALUE_OVERHEAD = 16;
 
-/** What a Compose file counts besides its values, each time that it is included or extended. */
+/** The size that a Compose file counts for besides its values, each time that it is included or extended. */
 export const FILE_OVERHEAD = 2048;
 
 /** The deepest nesting of collections in YAML, defaults in defaults, `extends`, `include` and `volumes_from`. */

@@ -1,10 +1,10 @@
-/** What a Compose project is made of, once its files are merged. */
+/** The parts of a Compose project, once its files are merged. */
 
 import type { Failure } from '../../core/model/failure';
 import type { SourceSpan, TracedText, Word } from '../../core/startup/traced';
 import type { YamlMap, YamlNode } from './yaml-tree';
 
-/** What Compose writes on a container about its project. Anyone else can write the same. */
+/** The labels that Compose writes on a container about its project. Anyone else can write the same. */
 export interface ProjectLabels {
   readonly name: string;
   readonly folder: string;
@@ -29,13 +29,16 @@ export type PathKind = 'file' | 'absent' | 'emptyFolder' | 'folderOfOne' | 'fold
 export interface ComposeMachine {
   /** Undefined if there is no such file, or if it cannot be read. */
   readonly read: (file: string) => string | undefined;
-  /** What is special about a file that exists. One in UTF-16 can be read all the same. */
+  /** The problem with a file that exists. A file in UTF-16 can be read all the same. */
   readonly troubleWith?: (file: string) => 'tooLarge' | 'unreadable' | 'utf16' | undefined;
   /** The offset of a file's first byte that is not UTF-8. Undefined if there is none, or if the file is in UTF-16. */
   readonly invalidUtf8At?: (file: string) => number | undefined;
   /** Undefined if that cannot be told. Docker leaves an empty folder where a mount has named a file that was not there. */
   readonly kindOf?: (path: string) => PathKind | undefined;
-  /** Whether the user of an image could write there. False if it does not exist, since Docker then creates it for root. */
+  /**
+   * Whether the user of an image could write to the path. False if it does not exist, since Docker then creates it for
+   * root.
+   */
   readonly isOpenToAll?: (path: string) => boolean;
   /** Undefined where files have no such permission, as on Windows. */
   readonly isExecutable?: (file: string) => boolean | undefined;
@@ -47,18 +50,18 @@ export interface ComposeMachine {
   readonly variables: Readonly<Record<string, string | undefined>>;
 }
 
-/** The machine, with what it takes to show and to change the files of a project. */
+/** The machine, with the functions that it takes to show and to change the files of a project. */
 export interface UserFiles extends ComposeMachine {
   /** Whether a file belongs to the project, and can be written. */
   readonly mayWrite: (file: string) => boolean;
   /** ms since 1970. */
   readonly modifiedAt: (file: string) => number;
-  /** Its path from the project's folder. */
+  /** A file's path from the project's folder. */
   readonly displayNameOf: (file: string) => string;
 }
 
 export interface ComposeProject extends ProjectLabels {
-  /** What its variables or files call it, which `--project-name` overrides. */
+  /** The name that the project's variables or files give it, which `--project-name` overrides. */
   readonly declaredName: string | undefined;
   readonly roots: readonly YamlMap[];
   /** The services that `up` starts with the active profiles. */
@@ -74,11 +77,14 @@ export interface ComposeProject extends ProjectLabels {
   readonly composeFiles: readonly string[];
   /** Its `.env` files, and those of its services. */
   readonly variableFiles: readonly string[];
-  /** All that Compose opens to resolve it, if they exist. */
+  /** All files that Compose opens to resolve the project, if they exist. */
   readonly inputFiles: readonly string[];
   /** The value of a variable in its own files. */
   readonly variable: (name: string) => string | undefined;
-  /** What each key at the top means, but for `services`. Networks and the like are apart, as in `networks.default`. */
+  /**
+   * The resolved value of each top-level key except `services`, as JSON. Networks and the like have an entry each, as
+   * in `networks.default`.
+   */
   readonly resolvedValues: () => ReadonlyMap<string, string>;
 }
 
@@ -107,7 +113,7 @@ export interface ServiceMount {
   readonly content?: TracedText | undefined;
   /** The name of that variable. */
   readonly variable?: string | undefined;
-  /** Set if it comes from `secrets`. */
+  /** Set if the mount comes from `secrets`. */
   readonly isSecret?: boolean;
   /** Where the source of a bind mount is written, and the folder from which that path starts. */
   readonly written?: { readonly span: SourceSpan; readonly folder: string } | undefined;
@@ -149,7 +155,7 @@ export interface UnsetVariable {
   /** The key of the service, such as `command`, or the name of the container's variable in which it is used. */
   readonly usedIn: string;
   readonly isInEnvironment: boolean;
-  /** The whole value that contains it. */
+  /** The whole value that contains the variable. */
   readonly containingValue: string;
   readonly span: SourceSpan;
 }
@@ -169,7 +175,7 @@ export interface ComposeService {
   readonly entrypoint: readonly Word[] | undefined;
   readonly command: readonly Word[] | undefined;
   readonly environment: ReadonlyMap<string, TracedText>;
-  /** What Compose drops from its command: all from the first operator of a shell on. */
+  /** The part of the command that Compose drops: everything from the first shell operator on. */
   readonly droppedCommand: { readonly key: 'entrypoint' | 'command'; readonly chars: TracedText } | undefined;
   readonly unsetVariables: readonly UnsetVariable[];
   /** The first of its env files that a checkout lacks. */
@@ -194,6 +200,6 @@ export interface ComposeService {
   readonly scale: number;
   /** As written: services, whose mounts are among its own, and `container:NAME`, whose mounts no file tells. */
   readonly volumesFrom: readonly string[];
-  /** What each of its keys means, to tell whether an edit has changed it. */
+  /** The resolved value of each of the service's keys, as JSON, to tell whether an edit has changed it. */
   readonly resolvedValues: ReadonlyMap<string, string>;
 }

@@ -1,4 +1,4 @@
-/** What a service mounts: `volumes`, `tmpfs`, `configs`, `secrets` and `volumes_from`. */
+/** The mounts of a service: `volumes`, `tmpfs`, `configs`, `secrets` and `volumes_from`. */
 
 import { distinctBy } from '../../core/model/util/collections';
 import { resolveContainerPath } from '../../core/startup/container';
@@ -16,7 +16,7 @@ import {
   stringOf,
 } from './values';
 
-/** What the definition of a service refers to. */
+/** The parts of a project that the definition of a service refers to. */
 export interface ProjectContext {
   readonly project: string;
   /** The merged files. */
@@ -66,7 +66,10 @@ const tmpfsMount = (value: ComposeValue): ServiceMount => ({
 export const shortVolumeParts = (value: ComposeValue): string[] | undefined =>
   stringOf(value)?.match(/\p{L}:[^:]*|[^:]+/gu) ?? undefined;
 
-/** Nobody can look into it, as with a volume. Its place keeps it apart from other unknown sources. */
+/**
+ * An unknown source counts as a volume, since nobody can look into it. Its position keeps it apart from other unknown
+ * sources.
+ */
 const unknownSource = ({ node }: ComposeValue): Pick<ServiceMount, 'kind' | 'source'> => ({
   kind: 'volume',
   source: `?${node.span.start}`,

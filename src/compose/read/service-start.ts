@@ -27,14 +27,14 @@ export interface ServiceConfigFile {
 
 export type ServiceStart = ComposeServerStart | OtherStart;
 
-/** What the engine knows about a service. */
+/** The facts that the engine has about a service. */
 export interface ServiceFacts {
   /** Undefined if no container has its image, and the table of images does not know its name. */
   readonly image: ImageDefaults | undefined;
   readonly containerId: string | undefined;
   /** The volumes that are known to be new. */
   readonly emptyVolumes?: readonly string[] | undefined;
-  /** What its sentinel calls its master. */
+  /** The name that the service's sentinel has for its master. */
   readonly masterName?: string | undefined;
 }
 
@@ -91,7 +91,7 @@ export interface EffectiveSetting extends TracedDirective {
   readonly text: string;
   /** False if a script, or a variable that is not set, decides a part of a value. */
   readonly isKnown: boolean;
-  /** The place to show for it. */
+  /** The span to show for the setting. */
   readonly span: SourceSpan | undefined;
 }
 
@@ -115,7 +115,7 @@ function readSetting(start: ComposeServerStart, name: string): EffectiveSetting 
   return { ...directive, values, text, span, isKnown: values.every(isKnownWord) };
 }
 
-/** What identifies the setting that a directive is about. */
+/** The words that identify the setting that a directive is about. */
 export function settingName({ words }: TracedDirective): string {
   const [name = '', setting = ''] = words.map(({ value }) => canonicalDirectiveName(value));
   if (name === 'user' || name === 'loadmodule') return `${name} ${words[1]?.value}`;

@@ -1,4 +1,4 @@
-/** What the merged definition of a service means (compose-spec, "Services"). */
+/** Interprets the merged definition of a service (compose-spec, "Services"). */
 
 import { distinctBy } from '../../core/model/util/collections';
 import { emptyMarkAfter, type TracedText, textOf, type Word, wordOf } from '../../core/startup/traced';

@@ -15,7 +15,7 @@ export interface ComposeValue {
   /** The YAML of this value; if it was merged from several, that of the last. */
   readonly node: YamlNode;
   readonly scope: FileScope;
-  /** The value, or the alias that stands for it. */
+  /** The span of the value, or of the alias that stands for it. */
   readonly written: SourceSpan;
   /** Where the value is, including its key. */
   readonly whole: SourceSpan;

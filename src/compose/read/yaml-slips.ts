@@ -17,10 +17,10 @@ const FLOW_TOKEN_PATTERN = new RegExp(`${QUOTED_STRING}|${BLANK_CLASS}#.*|([${IN
 /** In a list, any other word before a colon may be the beginning of a text. */
 const KEY_IN_LIST = /^(?:type|source|target|published|subnet|gateway|path)$/;
 
-/** Their keys are the user's own, so Compose takes any character in them. */
+/** The keys below these are the user's own, so Compose takes any character in them. */
 const FREE_FORM_KEY_PATTERN = /^(?:environment|labels|annotations|args)$/;
 
-/** Compose looks up the names in these. */
+/** Compose looks up the names that these keys list. */
 const REFERENCE_KEY_PATTERN = /^(?:depends_on|networks)$/;
 
 export function strayCharsInYamlLayout(content: string): StrayChar[] {
@@ -92,7 +92,7 @@ export function strayCharsInYamlLayout(content: string): StrayChar[] {
   return strayChars.filter(({ start }) => start > 0 || content[0] !== '\ufeff');
 }
 
-/** Converts an offset in the text without its slips to that in the file. */
+/** Converts an offset in the text without its stray characters to that in the file. */
 export function createOffsetMapper(strayChars: readonly StrayChar[]): (offset: number) => number {
   const gaps = strayChars.filter(({ text }) => text === '').map(({ start }, i) => start - i);
   return (offset) => {

@@ -41,7 +41,7 @@ interface YamlNodeBase {
   readonly anchor: string | undefined;
   /** About how many characters it has, with its aliases written out. */
   readonly size: number;
-  /** How many levels of collections it has then. */
+  /** How many levels of collections the node has, with its aliases written out. */
   readonly height: number;
 }
 
@@ -75,7 +75,7 @@ export type YamlNode = YamlScalar | YamlList | YamlMap;
 
 export interface YamlItem {
   readonly value: YamlNode;
-  /** The value, or the alias that stands for it. */
+  /** The span of the value, or of the alias that stands for it. */
   readonly written: SourceSpan;
   readonly isAlias: boolean;
   /** Where the item is, including its key. */

@@ -16,10 +16,10 @@ import {
 import { INITIAL_NODE_STATE, type NodeObservation, type NodeState, type NodeStateChange } from './node-state';
 import type { ActivityEvent } from './timeline-event';
 
-/** After a longer gap between two answers, it is unknown when changes in between happened. ms */
+/** After a longer gap between two answers, it is unknown when changes in between happened. */
 const POLL_GAP_TOLERANCE_MS = 10_000;
 
-/** Remembers the last state of a topology's nodes and turns differences in new answers into timeline events. */
+/** Remembers the last state of a topology's nodes and turns differences in new answers into activity events. */
 export class ChangeDetector {
   readonly #nodes = new Map<string, NodeState>();
   /** The slots each node was last known to own. A node stays listed as the last owner until another one takes them. */
@@ -61,7 +61,7 @@ export class ChangeDetector {
     for (const id of this.#slotsByNode.keys()) if (!nodeIds.has(id)) this.#slotsByNode.delete(id);
   }
 
-  /** What happens to a machine happens to all of its nodes. Their own events become steps of this one. */
+  /** A change of a machine affects all of its nodes. Their own events become steps of the machine's event. */
   #detectMachineChange({ node, snapshot, at }: NodeObservation): ActivityEvent[] {
     const { machine, machineIsAway = false } = node.container ?? {};
     if (machine === undefined) return [];

@@ -122,7 +122,10 @@ export function vacancyEvents({ node, before, current: { vacancy }, at }: NodeSt
   ];
 }
 
-/** What a replica logs when it works out its rank, and when that changes. A requested failover skips the ranking. */
+/**
+ * The messages that a replica logs when it works out its rank, and when the rank changes. A requested failover skips
+ * the ranking.
+ */
 const RANK_MESSAGE =
   /^(?:Start of election delayed|Election delay adjusted|Replica rank updated)[^#]*#(\d+)|^(?:Manual|Forced) failover user request/;
 
@@ -136,10 +139,10 @@ function rankIn(log: readonly ServerLogEntry[], wonAt: number): number | undefin
   return rank === undefined || isRequested ? undefined : Number(rank);
 }
 
-/** How long CLUSTER FAILOVER stays in force, ms. */
+/** How long CLUSTER FAILOVER stays in force. */
 const MANUAL_FAILOVER_TIMEOUT_MS = 5000;
 
-/** What is known of the masters that did not vote, and when the replica tries again (clusterHandleSlaveFailover). */
+/** Describes the masters that did not vote, and says when the replica tries again (clusterHandleSlaveFailover). */
 async function explainLostElection(
   { node, snapshot, current }: NodeStateChange,
   { oldMaster, after }: PendingElection,

@@ -1,4 +1,4 @@
-/** Minimum time between two queries of the same topology, ms. */
+/** Minimum time between two queries of the same topology. */
 const MIN_QUERY_INTERVAL_MS = 120;
 
 /** Queries a topology soon after an event. Events in quick succession share one query. */

@@ -14,7 +14,7 @@ export const ACTIVITY_SEVERITIES = ['info', 'good', 'warning', 'error'] as const
 /** `good`: something succeeded or recovered. */
 export type ActivitySeverity = (typeof ACTIVITY_SEVERITIES)[number];
 
-/** What an operation did, which decides its icon. */
+/** The kind of thing that an operation did, which decides its icon. */
 export type ActivityTopic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
 
 export interface ActivityStep
@@ -48,11 +48,11 @@ export interface ActivityEntry {
   readonly steps?: readonly ActivityStep[];
   /** Set if it tells of lost data. The dashboard's header, `status` and `report` name it until the user dismisses it. */
   readonly loss?: 'new' | 'seen';
-  /** What is known of that loss. Release 2.0 stored only the words. */
+  /** The details of that loss. Release 2.0 stored only the text. */
   readonly lostData?: DataLoss;
   /** What a failure drill measured, if the entry is about one. */
   readonly drill?: DrillReport;
-  /** What an event meant for the user's programs, if the entry is about that. */
+  /** The impact of an event on the user's programs, if the entry is about that. */
   readonly programs?: ProgramsReport;
   /** The slots that a migration has moved, so that they can be moved back. */
   readonly moves?: readonly SlotMove[];
@@ -61,7 +61,7 @@ export interface ActivityEntry {
 /** The time under which an entry is listed, ms since 1970. A result would be buried under its beginning. */
 export const sortTimeOf = ({ at, resultAt }: ActivityEntry): number => resultAt ?? at;
 
-/** An incremental update for a view of a timeline. */
+/** An incremental update for a view of an activity log. */
 export interface ActivityChange {
   /** New entries, and existing ones (by id) whose content changed. */
   readonly changed: readonly ActivityEntry[];

@@ -25,7 +25,7 @@ export interface LossSearchResult {
 
 const DEFAULT_PING_SECONDS = 10;
 
-/** What is assumed of a split brain whose times no log tells. */
+/** The assumed length of a split brain whose times no log tells. */
 const ASSUMED_SPLIT_SECONDS = 60;
 
 /** A sentinel promotes a replica within this time of the request. */
@@ -124,7 +124,7 @@ function countInBackup({ backup, after }: DiscardedRange): LossAmount | undefine
   return count === undefined ? undefined : { writes: { least: count, most: count }, listedAfter: after };
 }
 
-/** @returns undefined if it had no writes */
+/** @returns undefined if the range had no writes */
 async function estimateFromSize(
   source: LossSource,
   topology: TopologySnapshot,
@@ -166,7 +166,7 @@ async function readInfoAndPingPeriod(
   return query().catch(debugOnError(source.log, `asking ${node.name} what it has discarded`));
 }
 
-/** What to add to a time in a server's log to get ours, in ms. */
+/** The offset to add to a time in a server's log to get our own, in ms. */
 function clockOffset({ nodes }: TopologySnapshot): number {
   const offsets = nodes.flatMap(({ answer }) =>
     answer.kind === 'data' && answer.server.time ? answer.at - answer.server.time : [],

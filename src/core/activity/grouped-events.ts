@@ -16,14 +16,14 @@ import {
 } from './timeline-event';
 
 /**
- * A failover accepts no further events when this much time has passed since its last step. Once it has ended,
- * {@link ENDED_FAILOVER_GRACE_MS} applies instead. ms
+ * A failover accepts no further events when this much time has passed since its last step. Once it has ended, {@link
+ * ENDED_FAILOVER_GRACE_MS} applies instead.
  */
 const FAILOVER_IDLE_TIMEOUT_MS = 60_000;
 
 const ENDED_FAILOVER_GRACE_MS = 12_000;
 
-/** Time within which all sentinels notice the same thing. ms */
+/** The time within which all sentinels notice the same thing. */
 const REPEAT_TOLERANCE_MS = 15_000;
 
 /** More steps than any failover has; protects memory from defects elsewhere. */
@@ -135,7 +135,7 @@ function isRepeated(failover: TrackedFailover, event: ActivityEvent, history: Ev
   );
 }
 
-/** Whether an event can share the line of an earlier report, which dates all who are named in it. */
+/** Whether an event can share the line of an earlier report. That line has one time for all the nodes that it names. */
 export const isSameReport = (
   { event: stepEvent, reporters }: ReportedEvent,
   event: ActivityEvent,
@@ -209,7 +209,10 @@ function isRedundantStep(
 const isCausedByFailure = (failover: TrackedFailover): boolean =>
   !isPlanned(failover) && failover.steps.some(({ event: stepEvent }) => isOutageEvent(stepEvent));
 
-/** Moves a step that no log has dated to where it must have been. Nodes and sentinels are heard in any order. */
+/**
+ * Moves a step that no log has dated to the time at which it must have happened. Reports of nodes and sentinels arrive
+ * in any order.
+ */
 function withPlausibleTime(step: ReportedEvent, { promoted, steps }: TrackedFailover): ReportedEvent {
   const { event: stepEvent } = step;
   if (stepEvent.isExact || !promoted) return step;
@@ -308,18 +311,16 @@ function failoverHeadline(
     : { what: storedEventText('failoverPending', masterName), severity: 'warning' };
 }
 
-/**
- * Equal events on several nodes within this time are shown as one, because the engine processes nodes one by one. ms
- */
+/** Equal events on several nodes within this time are shown as one, because the engine processes nodes one by one. */
 const SAME_EVENT_TOLERANCE_MS = 3000;
 
-/** A node's pings to its peers lie up to half of cluster-node-timeout apart, which is 7.5 s by default. ms */
+/** A node's pings to its peers lie up to half of cluster-node-timeout apart, which is 7.5 s by default. */
 const SUSPICION_TOLERANCE_MS = 10_000;
 
-/** The engine's last event about an operation can arrive after its reply to us. ms */
+/** The engine's last event about an operation can arrive after its reply to us. */
 const ENGINE_EVENT_GRACE_MS = 3000;
 
-/** Until then, replicas are usually connected again, and a cluster is up. ms */
+/** Within this time, replicas are usually connected again, and a cluster is up. */
 const SETTLING_GRACE_MS = 15_000;
 
 const SEVERITIES_WORST_FIRST: readonly ActivitySeverity[] = ['error', 'warning', 'good', 'info'];
@@ -382,7 +383,7 @@ function isPartOfMigration(
 function isCausedByMachine(machineEvent: ActivityEvent, { nodes, state, at }: ActivityEvent): boolean {
   const isSilence = state === 'silent' || state === 'down';
   const isOnMachine = nodes.length > 0 && nodes.every((id) => machineEvent.nodes.includes(id));
-  // Others take until their own time limits, and so do we if a machine loses power.
+  // Other nodes notice only after their own timeouts, and so do we if a machine loses power.
   return isSilence && isOnMachine && Math.abs(at - machineEvent.at) <= FAILOVER_IDLE_TIMEOUT_MS;
 }
 

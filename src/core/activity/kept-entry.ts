@@ -2,36 +2,38 @@ import { lossDetailScore } from '../model/losses/data-loss';
 import { isMajority } from '../model/sizes';
 import type { ActivityEntry } from './entry';
 
-/** An entry as it is kept for other windows, each of which adds what it knows. */
+/** An entry as it is stored for other windows, each of which adds what it knows. */
 export interface SharedEntry {
   readonly entry: ActivityEntry;
   /** Increases when the window that made the entry changes it. */
   readonly revision: number;
-  /** What other windows could observe as well: a subject with its new state, and when, ms since 1970. */
+  /**
+   * The facts that other windows could observe as well: a subject with its new state, and the time, in ms since 1970.
+   */
   readonly observed: readonly (readonly [what: string, at: number, isExact?: boolean])[];
   /** Whether it also says what only its own process knows, such as the result of an operation. */
   readonly unique: boolean;
 }
 
-/** More than knowledge of a loss can add up to, so that no later account of it undoes a dismissal. */
+/** More than the detail score of a loss can add up to, so that no later record of the loss undoes a dismissal. */
 export const DISMISSAL_REVISIONS = 1000;
 
 /** Any process may write the entry of a loss, so its revision says how much it knows. */
 export const lossRevision = ({ loss, lostData }: ActivityEntry): number =>
   (lostData ? lossDetailScore(lostData) : 0) + (loss === 'seen' ? DISMISSAL_REVISIONS : 0);
 
-/** Two windows may observe the same thing this far apart, ms. */
+/** Two windows may observe the same thing this far apart. */
 const OBSERVATION_TOLERANCE_MS = 15_000;
 
-/** The same for exact times, which differ only by how well each window knows the servers' clock. ms */
+/** The tolerance for exact times, which differ only by how well each window knows the servers' clock. */
 const EXACT_OBSERVATION_TOLERANCE_MS = 2500;
 
 const PROMOTION = /^role .* master$/;
 
 /**
- * Adds entries to a list so that it tells everything once. What several windows have observed stays as the list has it,
- * unless the new entry says more: that it was part of a failover or an operation.
- * @returns the remaining entries of the list, followed by those of the others that were added
+ * Adds entries to a list so that it reports everything once. What several windows have observed stays as the list has
+ * it, unless the new entry says more: that it was part of a failover or an operation.
+ * @returns the remaining entries of the list, followed by the incoming ones that were added
  */
 export function mergeEntries(
   current: readonly SharedEntry[],

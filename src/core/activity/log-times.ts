@@ -3,7 +3,7 @@ import type { ServerLogEntry } from '../model/observed/evidence';
 import { getOrCreate } from '../model/util/collections';
 import type { ActivityEvent, ExplainSources } from './timeline-event';
 
-/** The pauses before a log is read again: an engine stores a line a moment after the server has written it. ms */
+/** The pauses before a log is read again: an engine stores a line a moment after the server has written it. */
 const RETRY_DELAYS_MS = [100, 400] as const;
 
 /** Reads the end of a node's log, with times on our clock. Undefined if it has none that we can read. Never rejects. */
@@ -101,7 +101,7 @@ export class EventTimestamper {
   }
 }
 
-/** Looks for something that is about to arrive, as long as for a line of a log. */
+/** Polls for a value that is about to arrive, with the same delays as for a line of a log. */
 export async function pollBriefly<T>(check: () => T | undefined): Promise<T | undefined> {
   for (const delayMs of RETRY_DELAYS_MS) {
     const result = check();
@@ -111,10 +111,10 @@ export async function pollBriefly<T>(check: () => T | undefined): Promise<T | un
   return check();
 }
 
-/** By how much our idea of a server's clock may change between two readings of its log, ms. */
+/** By how much our idea of a server's clock may change between two readings of its log. */
 export const CLOCK_DRIFT_TOLERANCE_MS = 100;
 
-/** A node's answer is put together from several replies, so a line may be later than the time in the first. ms */
+/** A node's answer is put together from several replies, so a line may be later than the time in the first. */
 const LATE_LINE_TOLERANCE_MS = 1000;
 
 function findLogTime(

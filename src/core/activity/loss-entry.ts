@@ -6,7 +6,7 @@ import { storedEventText } from '../stored/event-texts';
 import type { ActivityEntry } from './entry';
 import { nodeNameFromId } from './timeline-event';
 
-/** What was lost, its cause, and the setting that limits it. */
+/** Describes a loss, its cause, and the setting that limits it. */
 function describeLoss(loss: DataLoss, shape: Shape): [what: Text, ...details: Text[]] {
   const name = nodeNameFromId(loss.node);
   if (loss.kind === 'restartedEmpty')

@@ -26,7 +26,7 @@ const CLOCK_TOLERANCE_MS = 2000;
 /** Release 2.0 gave each loss a random id, and the time at which it was noticed. */
 const SAME_LOSS_TOLERANCE_MS = 60_000;
 
-/** What a recorder needs of the timelines. */
+/** The part of the activity logs that a recorder needs. */
 interface ActivityAccess {
   latest(topologyId: string, limit: number): readonly ActivityEntry[];
   merge(topologyId: string, entries: readonly SharedEntry[]): void;
@@ -42,7 +42,10 @@ const streamFingerprintOf = ({ nodes }: TopologySnapshot): string =>
 
 /** Enters the losses of one topology into its activity: each once, with the best that any process knows of it. */
 export class LossRecorder {
-  /** What this process knows, by the id of its entry. It is entered again if another process' entry says less. */
+  /**
+   * The losses that this process knows, by the id of their entry. A loss is recorded again if another process' entry
+   * says less.
+   */
   readonly #losses = new Map<string, DataLoss>();
   #searchedFingerprint: string | undefined;
   #pendingSearch: Promise<unknown> = Promise.resolve();
@@ -118,7 +121,7 @@ export class LossRecorder {
     this.#losses.set(id, previous ? mergeLosses(previous, loss) : loss);
   }
 
-  /** Enters what the activity lacks. While a drill runs, losses wait for its report. */
+  /** Records the losses that the activity lacks. While a drill runs, losses wait for its report. */
   recordAll(): void {
     const { store } = this.source;
     const now = this.source.now();

@@ -2,7 +2,7 @@ import { isText, type Text } from '../model/text';
 import { type EventId, isEventText } from '../stored/event-texts';
 import type { ActivityEntry, ActivityStep } from './entry';
 
-/** What sentinels report between down, agreed, leader, promoted and clients told. */
+/** The events that sentinels report between the main ones: down, agreed, leader, promoted and clients told. */
 const MINOR_STEPS: readonly EventId[] = [
   'failoverRequested',
   'voted',

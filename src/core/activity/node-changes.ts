@@ -68,7 +68,7 @@ function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<strin
 
 type EventContent = Pick<ActivityEvent, 'about' | 'state' | 'what' | 'severity'>;
 
-/** What Redis and Valkey log when a node changes. */
+/** The lines that Redis and Valkey log when a node changes. */
 const LOG_PATTERNS = {
   promoted: /^Setting secondary replication ID/,
   demoted: /^Before turning into a replica/,
@@ -201,7 +201,7 @@ function linkEvents(change: NodeStateChange): ActivityEvent[] {
   return [nodeEvent(change, eventContent(about, 'lost', 'warning', what), part, LOG_PATTERNS.unlinked)];
 }
 
-/** After fewer answers, that of the master may just be older than the request. */
+/** After fewer answers, the master's answer may just be older than the request. */
 const ANSWERS_UNTIL_REFUSED = 3;
 
 function syncEvents(change: NodeStateChange): ActivityEvent[] {

@@ -47,21 +47,21 @@ export const INITIAL_NODE_STATE: NodeState = {
   failing: new Map(),
 };
 
-/** What it takes to notice a resynchronization that lies between two answers, and to measure it. */
+/** The values needed to notice a resynchronization that lies between two answers, and to measure it. */
 export interface SyncTracking {
-  /** How many its master had served. */
+  /** The number of resynchronizations that the node's master had served. */
   readonly served: number | undefined;
-  /** Those that it asked for until then have been looked for, ms since 1970. */
+  /** The resynchronizations that the node asked for until this time have been looked for, ms since 1970. */
   readonly checkedAt: number;
   /** The bytes that it had received from masters, in its last few answers outside of a resynchronization. */
   readonly received: readonly (readonly [at: number, bytes: number])[];
 }
 
-/** A replica has asked the masters for their votes, and the result has not been told yet. */
+/** A replica has asked the masters for their votes, and the result has not been reported yet. */
 export interface PendingElection {
   /** Id of the master to be replaced. */
   readonly oldMaster: string;
-  /** It began between these two answers, ms since 1970. */
+  /** The election began between these two answers, ms since 1970. */
   readonly after: number;
   readonly seenAt: number;
   /** The votes that the node had received in earlier elections. */

@@ -40,7 +40,7 @@ export async function readMatchingLines(
   return (log ?? '').split('\n').flatMap((line) => (pattern.test(line) ? parseLog(line) : []));
 }
 
-/** What the logs of the data nodes tell, also of those that are stopped. Never rejects. */
+/** Reads the logs of the data nodes, also of those that are stopped. Never rejects. */
 export async function readReplicationLogs(
   source: LogSource,
   topology: TopologySnapshot,

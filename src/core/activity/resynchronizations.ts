@@ -66,7 +66,7 @@ export function servedSyncEvents({ node, before, at, isAfterPollGap }: NodeState
   ];
 }
 
-/** What a master logs right after a replica has asked (replication.c, masterTryPartialResynchronization). */
+/** The lines that a master logs right after a replica has asked (replication.c, masterTryPartialResynchronization). */
 const PSYNC_ACCEPTED_LINE = /^Partial resynchronization request from \S+ accepted\. Sending (\d+) bytes/;
 const PSYNC_REFUSED_LINE =
   /^(Partial resynchronization not accepted|Unable to partial resync|Full resync requested)/;
@@ -129,10 +129,10 @@ function explainFullResync(request: SyncRequest, { name, answer }: NodeSnapshot)
     : why;
 }
 
-/** What a replica logs once its link is up. */
+/** The line that a replica logs once its link is up. */
 export const LINK_UP_LINE = /^Successful partial resynchronization|sync: Finished with success/;
 
-/** If a replica is polled later than this after a transfer, its counter has too much else in it. ms */
+/** If a replica is polled later than this after a transfer, its counter has too much else in it. */
 const MAX_MEASUREMENT_DELAY_MS = 5000;
 
 /** Nobody logs the size of a diskless transfer, so it is what the replica received between the answers around it. */
@@ -155,8 +155,8 @@ function describeFullResync(
 
 /**
  * Adds to the event of a replica's link how it caught up.
- * @param isVisibleChange false if the link was up in both answers, and only the master's counters say that some replica has
- * resynchronized. The event is then dropped, unless the master's log names this one
+ * @param isVisibleChange false if the link was up in both answers, and only the master's counters say that some replica
+ * has resynchronized. The event is then dropped, unless the master's log names this replica
  */
 export const explainLink =
   (change: NodeStateChange, isVisibleChange: boolean) =>

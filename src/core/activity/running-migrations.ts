@@ -58,7 +58,7 @@ export class MigrationRegistry {
 
   /**
    * Runs a migration, one at a time per topology.
-   * @throws Failure when one is already running; whatever `act` throws
+   * @throws Failure when one is already running; whatever `migrate` throws
    */
   async run<T>(
     topologyId: string,

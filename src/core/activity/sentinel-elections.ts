@@ -37,7 +37,7 @@ function countVotesInLog(
 
 /**
  * Adds the votes to the event with which a sentinel has won or lost its election.
- * @param masterNameIfLost the name of the master, if it has lost
+ * @param masterNameIfLost the name of the master, if the sentinel has lost
  */
 export const explainVotes =
   (sentinel: NodeSnapshot, masterNameIfLost?: string): EventExplainer =>

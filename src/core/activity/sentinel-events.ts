@@ -22,7 +22,7 @@ const IGNORED_CHANNELS = new Set([
   '+slave-reconf-inprog',
 ]);
 
-/** Turns a sentinel's message into a timeline event; undefined if another source covers it better. */
+/** Turns a sentinel's message into an activity event; undefined if another source covers it better. */
 export function sentinelActivityEvent(
   snapshot: TopologySnapshot,
   sentinel: NodeSnapshot,
@@ -135,7 +135,7 @@ const STEP_PART: FailoverPart = { role: 'step', shard: SENTINEL_SHARD };
 
 const END_PART: FailoverPart = { role: 'end', shard: SENTINEL_SHARD };
 
-/** Turns a message about a step of a failover into a timeline event; undefined for all others. */
+/** Turns a message about a step of a failover into an activity event; undefined for all others. */
 function failoverEvent(context: MessageContext, instance: SentinelInstance): ActivityEvent | undefined {
   const { message, snapshot, sentinel } = context;
   const { event, rest } = message;

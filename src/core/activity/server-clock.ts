@@ -6,7 +6,7 @@
 export class ServerClock {
   #offsetMs = 0;
 
-  /** @param serverTime in an answer, on the server's clock. All are ms since 1970 */
+  /** @param serverTime the time in an answer, on the server's clock. All are ms since 1970 */
   calibrate(serverTime: number, askedAt: number, answeredAt: number): void {
     this.#offsetMs = Math.min(Math.max(this.#offsetMs, askedAt - serverTime), answeredAt - serverTime);
   }

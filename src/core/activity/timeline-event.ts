@@ -33,14 +33,14 @@ export type FailoverPart = { readonly shard: number } & (
 export const isOutageEvent = ({ part }: ActivityEvent): boolean =>
   part?.role === 'cause' || part?.role === 'suspicion';
 
-/** Changes seen in the same polling round count as simultaneous. ms */
+/** Changes seen in the same polling round count as simultaneous. */
 export const POLL_ROUND_TOLERANCE_MS = 2000;
 
-/** What can happen to a container. */
+/** The kinds of thing that can happen to a container. */
 export type EngineAction =
   'making' | 'removal' | 'start' | 'end' | 'pause' | 'unpause' | 'cut' | 'connection';
 
-/** What can be asked to explain an event. Nothing here rejects. */
+/** The sources that can be asked to explain an event. Nothing here rejects. */
 export interface ExplainSources {
   /**
    * The end of a node's log, with times on our clock. Undefined if it has none that we can read.
@@ -62,9 +62,12 @@ export interface ActivityEvent
   readonly at: number;
   /** Whether `at` comes from the engine or from a server's log. */
   readonly isExact?: boolean;
-  /** The log line that tells when it happened: the first of that node's that matches, from `since` on. */
+  /** The log line that tells when the event happened: the first matching line of that node, from `since` on. */
   readonly logMatcher?: { readonly node: string; readonly line: RegExp | string; readonly since: number };
-  /** Called once it is dated, for what to tell in its place: the same with more to it, or nothing. */
+  /**
+   * Called once the event has its time. Returns the events to record in its place: the same one with more details, or
+   * none.
+   */
   readonly explain?: (event: ActivityEvent, witness: ExplainSources) => Promise<readonly ActivityEvent[]>;
   readonly kind: Exclude<ActivityKind, 'failover'>;
   /** The subject, followed by its new state. Events with the same subject and state are merged. */
@@ -89,7 +92,7 @@ export interface ActivityEvent
    * machine, where `silence` stands for reports that its nodes do not respond.
    */
   readonly stepActions?: readonly (EngineAction | 'silence')[];
-  /** Only needed if it does not follow from `gathers`. With `slots`, slots that change owner become steps. */
+  /** Only needed if it does not follow from `stepActions`. With `slots`, slots that change owner become steps. */
   readonly topic?: ActivityTopic;
 }
 
@@ -126,7 +129,7 @@ export function mergeRepeatedEvent(previous: ReportedEvent, event: ActivityEvent
       ? previous.reporters
       : [...previous.reporters, event.reportedBy];
   const { at, isExact = false } = event;
-  // Who reports first is not always heard first.
+  // The earliest report does not always arrive first.
   const isEarlier = at < previous.event.at;
   const moved = event.movedSlots && mergeSlotRanges(previous.event.movedSlots ?? [], event.movedSlots);
   // A replica's own report says how it caught up, which that of a sentinel does not.
@@ -218,7 +221,7 @@ const MEANINGS_BY_ACTION: Readonly<Record<string, EngineActionMeaning>> = {
 };
 
 /**
- * Turns an engine event into a timeline event; undefined if another event covers it better.
+ * Turns an engine event into an activity event; undefined if another event covers it better.
  * @param previousState the state in the last event about the same container
  */
 export function engineActivityEvent(

@@ -14,12 +14,12 @@ import { applyRetention, MAX_ENTRY_AGE_MS } from './timeline';
 import type { ActivityLogs } from './timelines';
 
 /**
- * How long changes are collected before they are written, ms. A random time in between, so that usually one window writes
- * what all have observed, and the others find it there.
+ * How long changes are collected before they are written. The delay is a random time between these two, so that usually
+ * one window writes what all have observed, and the others find it there.
  */
 const WRITE_DELAY_MS = [3000, 5000] as const;
 
-/** How often to look for what others have written while a topology is being viewed, ms. */
+/** How often to look for what others have written while a topology is being viewed. */
 const READ_INTERVAL_MS = 10_000;
 
 const MAX_DISMISSAL_AGE_MS = 90 * MAX_ENTRY_AGE_MS;
@@ -33,17 +33,17 @@ interface ActivityVolume {
 }
 
 /**
- * Keeps the timelines of the topologies created by this extension on their engine, where all windows and processes find
- * them.
+ * Keeps the activity of the topologies created by this extension on their engine, where all windows and processes find
+ * it.
  *
- * A timeline is in the label of a volume, since an engine creates volumes quickly and without an image. Labels cannot
- * change, so whoever has something to add creates a volume with all entries, and then removes those that it has read. This
- * needs no lock: if two do so at once, both new volumes remain until the next change, and readers unite them.
+ * The activity is in the label of a volume, since an engine creates volumes quickly and without an image. Labels cannot
+ * change, so whoever has something to add creates a volume with all entries, and then removes those that it has read.
+ * This needs no lock: if two do so at once, both new volumes remain until the next change, and readers merge them.
  */
 export class ActivityVolumes {
   /** The volumes on the engine, by name. */
   #volumes: ReadonlyMap<string, ActivityVolume> = new Map();
-  /** The volumes whose entries are in the timelines. */
+  /** The volumes whose entries are in the activity logs. */
   readonly #mergedVolumes = new Set<string>();
   /** The topologies whose volumes have been looked for. */
   #checkedTopologies: ReadonlySet<string> = new Set();
@@ -202,6 +202,6 @@ export class ActivityVolumes {
   }
 }
 
-/** A timeline that does not fit into a label loses its oldest entries. */
+/** An activity log that does not fit into a label loses its oldest entries. */
 const packEntries = (entries: readonly SharedEntry[]): string =>
   packRecords(entries) ?? packEntries(entries.slice(Math.ceil(entries.length / 4)));

@@ -40,10 +40,10 @@ export const MAX_DRILLS = 20;
 /** This many losses are kept regardless of their age: they are named until they are dismissed, and then never again. */
 export const MAX_LOSSES = 50;
 
-/** Repeated reports within this time are merged. ms */
+/** Repeated reports within this time are merged. */
 const REPEAT_TOLERANCE_MS = 15_000;
 
-/** Time within which a more precise event replaces an earlier one. A server may take that long to stop. ms */
+/** The time within which a more precise event replaces an earlier one. A server may take that long to stop. */
 const MAX_REPLACEABLE_AGE_MS = 60_000;
 
 /** How many recent entries are searched for related events. */
@@ -63,7 +63,7 @@ interface LogItem {
 /** The history of one topology. Holds data only: times are passed in. */
 export class ActivityLog {
   readonly #items: LogItem[] = [];
-  /** The last two of each shard, as steps of one may be heard after the next has begun. */
+  /** The last two failovers of each shard, as steps of one may arrive after the next has begun. */
   readonly #failovers = new Map<number, readonly TrackedFailover[]>();
   readonly #history = new EventHistory();
   readonly #lastContainerEvents = new Map<string, ActivityEvent>();
@@ -124,7 +124,7 @@ export class ActivityLog {
     return true;
   }
 
-  /** What the engine last reported about a container, whichever entry that is in. */
+  /** The engine's last event about a container, whichever entry it is in. */
   lastContainerEvent(about: string): Pick<ActivityEvent, 'state' | 'at' | 'happening'> | undefined {
     return this.#lastContainerEvents.get(about);
   }
@@ -162,7 +162,10 @@ export class ActivityLog {
     );
   }
 
-  /** Closes what entries have left open, also those of other windows. Call it only while the topology is healthy. */
+  /**
+   * Ends the troubles that entries have left open, also those of other windows. Call it only while the topology is
+   * healthy.
+   */
   closeOpenTroubles(troubles: readonly TroublePattern[]): void {
     const observed = this.#items
       .slice(-MAX_SEARCHED_ENTRIES)
@@ -366,7 +369,7 @@ export class ActivityLog {
   }
 }
 
-/** What is kept of a list in chronological order. */
+/** Returns the items of a chronological list that are within the limits of age and number. */
 export function applyRetention<T extends { readonly entry: ActivityEntry }>(
   items: readonly T[],
   now: number,
@@ -418,7 +421,7 @@ function sortByTime(items: readonly LogItem[]): LogItem[] {
 }
 
 /**
- * What happened since a given time (ms since 1970), in chronological order. Entries with steps are replaced by their
+ * The events since a given time (ms since 1970), in chronological order. Entries with steps are replaced by their
  * steps.
  */
 export function eventsSince(entries: readonly ActivityEntry[], since: number): DrillEvent[] {

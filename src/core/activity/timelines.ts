@@ -29,7 +29,7 @@ import { type ActivityEvent, containerSubjectOf, engineActivityEvent, isEndedSta
 
 type ActivityRules = typeof import('./timeline-rules');
 
-/** Where timelines get their data. */
+/** Where activity logs get their data. */
 interface ActivitySource
   extends SentinelSource,
     Pick<LossSource, 'connectionTo'>,
@@ -50,25 +50,28 @@ type OperationEvent = Partial<Pick<ActivityEvent, 'at'>> &
 export type OperationStart = Required<Pick<ActivityEvent, 'what' | 'nodes' | 'stepActions'>> &
   Pick<ActivityEvent, 'topic'>;
 
-/** How long a server may take to exit after a signal, ms. */
+/** How long a server may take to exit after a signal. */
 const EXIT_GRACE_MS = 10_000;
 
-/** Sentinels notice a restart within this time, as they ask each server every 10 s. ms */
+/** Sentinels notice a restart within this time, as they ask each server every 10 s. */
 const MAX_RESTART_NOTICE_DELAY_MS = 30_000;
 
-/** How long a topology has to be healthy and quiet before no report of a recovery is expected any more, ms. */
+/** How long a topology has to be healthy and quiet before no report of a recovery is expected any more. */
 const QUIET_DURATION_MS = 2000;
 
-/** The time in an engine's event is at most this far from ours, ms. */
+/** The time in an engine's event is at most this far from ours. */
 const ENGINE_CLOCK_TOLERANCE_MS = 3000;
 
-/** No message is on its way for longer. An older line is of one that was missed while we were disconnected. ms */
+/**
+ * No message takes longer than this to arrive. An older log line belongs to a message that was missed while we were
+ * disconnected.
+ */
 const MAX_MESSAGE_AGE_MS = 60_000;
 
-/** Events wait no longer than this for a log, ms. */
+/** Events wait no longer than this for a log. */
 const LOG_READ_TIMEOUT_MS = 10_000;
 
-/** Maximum number of timelines to keep, as topologies come and go. */
+/** Maximum number of activity logs to keep, as topologies come and go. */
 const MAX_TOPOLOGIES = 100;
 
 /**
@@ -80,7 +83,7 @@ export class ActivityLogs {
   readonly #changeDetectors = new Map<string, ChangeDetector>();
   readonly #containerNodes: ContainerNodes;
   readonly #changed = new Emitter<string>();
-  /** Reports the id of a topology whose timeline changed. */
+  /** Reports the id of a topology whose activity changed. */
   readonly onChange = this.#changed.subscribe;
   /** By the name of the machine; the empty one for an engine on a single machine. */
   readonly #clocks = new Map<string, ServerClock>();
@@ -95,7 +98,7 @@ export class ActivityLogs {
   /** Since when each healthy topology has had no event. Infinity once its entries have been closed. */
   readonly #quietSince = new Map<string, number>();
   readonly #lossRecorders = new Map<string, Promise<LossRecorder>>();
-  /** Joins what other processes have stored. Whoever stores the timelines sets it. Never rejects. */
+  /** Merges what other processes have stored. Whoever stores the activity sets it. Never rejects. */
   readStored: () => Promise<void> = async () => {};
   #sentinelSubscriptions: SentinelSubscriptions | undefined;
   #isDisposed = false;
@@ -123,7 +126,7 @@ export class ActivityLogs {
     ];
   }
 
-  /** Increases with every change to a topology's timeline. */
+  /** Increases with every change to a topology's activity. */
   revision(topologyId: string): number {
     return this.#logs.get(topologyId)?.revision ?? 0;
   }
@@ -190,13 +193,13 @@ export class ActivityLogs {
     (await this.#recorderOf(topologyId)).add(loss);
   }
 
-  /** Ends the naming of these losses, in all windows and commands. */
+  /** Marks these losses as seen, so that no window or command names them any more. */
   dismiss(topologyId: string, ids: readonly string[]): void {
     this.#logs.get(topologyId)?.dismiss(ids);
     this.#changed.emit(topologyId);
   }
 
-  /** Resolves when all that has been observed is in the timelines. */
+  /** Resolves when all that has been observed is in the activity logs. */
   async whenIdle(): Promise<void> {
     await Promise.all([
       this.#timestamper.idle(),
@@ -204,12 +207,12 @@ export class ActivityLogs {
     ]);
   }
 
-  /** What to keep of a topology's timeline for other windows and later sessions. */
+  /** The entries of a topology's activity to store for other windows and later sessions. */
   sharedEntries(topologyId: string): readonly SharedEntry[] {
     return this.#logs.get(topologyId)?.sharedEntries() ?? [];
   }
 
-  /** Adds what other windows and earlier sessions have kept. */
+  /** Adds the entries that other windows and earlier sessions have stored. */
   merge(topologyId: string, entries: readonly SharedEntry[]): void {
     const recent = entries.filter(
       ({ entry }) => entry.drill || entry.loss || this.source.now() - entry.at <= MAX_ENTRY_AGE_MS,

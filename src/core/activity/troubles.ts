@@ -6,11 +6,11 @@ import { findNodeAt, masterOf, sentinelViewsOf } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
 import { type ActivityEvent, containerSubjectOf } from './timeline-event';
 
-/** Something that entries open and close. Both lists hold observations: a subject with its state. */
+/** A problem that entries open and close. Both lists hold observations: a subject with its state. */
 export interface TroublePattern {
   readonly openedBy: readonly string[];
   readonly closedBy: readonly string[];
-  /** Says that it is over, in case nobody has seen it end. */
+  /** An event that says that the trouble is over, in case nobody has seen it end. */
   readonly closingEvent: ActivityEvent;
   /** The observations that tell when it ended, although they do not say so. */
   readonly datedBy?: readonly string[];

@@ -198,7 +198,7 @@ interface Advice {
   readonly remedies: readonly FailureAction[];
 }
 
-/** What engines say when they refuse a request, most specific first, and what to do about it. */
+/** The messages with which engines refuse a request, most specific first, and the advice for each. */
 const ADVICE_RULES: readonly (Advice & { readonly pattern: RegExp })[] = [
   {
     pattern: /no space left on device/i,

@@ -21,7 +21,10 @@ export interface EngineTransport {
   reasonFor?(error: unknown): Promise<unknown>;
 }
 
-/** Our connections choose their own. To work one out, an agent would spend 12 ms on compiling Node's pattern for IPv6. */
+/**
+ * Our connections choose their own server name. To work one out, an agent would spend 12 ms on compiling Node's pattern
+ * for IPv6.
+ */
 const NO_SERVER_NAME = { servername: '' } as AgentOptions;
 
 /** All connections to one engine, including exec streams, which Node's agent no longer tracks. */
@@ -107,7 +110,7 @@ export class EngineAgent extends Agent {
   }
 }
 
-/** Precision with which an engine's clock can be read, ms. */
+/** The precision with which an engine's clock can be read. */
 const CLOCK_TOLERANCE_MS = 2000;
 
 /** The newest version of Docker's API whose changes we have checked is 1.55. */
@@ -129,7 +132,10 @@ export class Engine {
   readonly name: string;
   /** How far the engine's clock is ahead of ours, ms; 0 if no difference can be measured. */
   #aheadMs = 0;
-  /** Such as 28.5, once the engine has shown itself to be a single Docker. Others only imitate parts of its API. */
+  /**
+   * The Docker version, such as 28.5, once the engine has shown itself to be a single Docker. Other engines only
+   * imitate parts of its API.
+   */
   dockerVersion: number | undefined;
 
   constructor(
@@ -234,7 +240,7 @@ export async function requestEngine<T>(
   }
 }
 
-/** Like {@link requestEngine}, for a reply that goes on. The caller's signal also ends the stream. */
+/** Like {@link requestEngine}, for a reply that is a stream. The caller's signal also ends the stream. */
 export async function requestEngineStream(
   engine: Engine,
   what: Text,
@@ -246,7 +252,7 @@ export async function requestEngineStream(
   return options.signal ? addAbortSignal(options.signal, stream) : stream;
 }
 
-/** What has failed if a question about the engine itself has. */
+/** The `what` of a failed request about the engine itself. */
 export const engineNotResponding = ({ name }: Engine): Text =>
   text('The Docker engine "{0}" is not responding', name);
 

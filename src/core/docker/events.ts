@@ -156,7 +156,7 @@ export interface EngineEvent {
   readonly exitCode?: number;
   /** ms since 1970. If the engine is on another machine, it may be off by a second or two. */
   readonly at: number;
-  /** The same on the clock of the engine, which is also that of its servers. */
+  /** The event's time on the clock of the engine, which is also that of its servers. */
   readonly engineTime?: number;
 }
 

@@ -78,7 +78,7 @@ export const LABEL = {
   temporary: `${PREFIX}temporary`,
   /** On the nodes that were created for a run, and on the volume that marks them as temporary (temporary-marks.ts). */
   run: `${PREFIX}run`,
-  /** On a short-lived container that finds something out: what that is. */
+  /** On a short-lived container that runs a probe: the subject of the probe. */
   probe: `${PREFIX}probe`,
   /** On the volumes that keep what an image contains (image-records.ts): its id, and the facts as JSON. */
   image: `${PREFIX}image`,

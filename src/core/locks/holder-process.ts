@@ -5,7 +5,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { LABEL } from '../docker/labels';
 
-/** @returns undefined if the system has no such file, or hides it. Nothing is proved then */
+/** @returns undefined if the system has no such file, or hides it. The holder's state is then unknown */
 function tryRead(read: () => string): string | undefined {
   try {
     return read();
@@ -25,7 +25,10 @@ function readProcessStatus(pid: number): {
   return { state: fields?.[0], started: fields?.[19] };
 }
 
-/** What processes must share for process ids and start times to mean the same to them. Only Linux tells. */
+/**
+ * A hash of the host, boot and namespaces, within which process ids and start times are comparable. Only Linux provides
+ * these.
+ */
 function readProcessScope(): string | undefined {
   const bootId = tryRead(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1'));
   const pidNamespace = tryRead(() => readlinkSync('/proc/self/ns/pid'));
@@ -52,7 +55,7 @@ type LabeledVolume = { readonly labels: Readonly<Record<string, string>> };
 /** Whether the process that made a volume has certainly ended. False if the volume names no process. */
 export const hasCreatorEnded = (volume: LabeledVolume): boolean => isCreatorGone(volume) === true;
 
-/** Whether that process certainly exists, although it may be suspended. */
+/** Whether the process that made a volume certainly exists, although it may be suspended. */
 export const isCreatorAlive = (volume: LabeledVolume): boolean => isCreatorGone(volume) === false;
 
 /** Undefined if this machine cannot tell. */

@@ -26,7 +26,10 @@ export class LeaseWatch {
   readonly #endedLeases = new Set<string>();
   #observedAt = 0;
 
-  /** @param volumes those of all leases, with times on our clock @param now when they were asked for, ms since 1970 */
+  /**
+   * @param volumes the volumes of all leases, with times on our clock
+   * @param now when they were requested, ms since 1970
+   */
   observe(volumes: readonly VolumeRow[], now: number): void {
     const leases = new Map<string, ObservedLease>();
     this.#endedLeases.clear();
@@ -61,7 +64,7 @@ export class LeaseWatch {
     return this.#leases.get(name)?.holder;
   }
 
-  /** As of the last observation. A holder that stands still counts as gone. */
+  /** The holder's state at the last observation. A suspended holder counts as gone. */
   stateOf(name: string): HolderState {
     if (holdsWorkLease(name)) return 'alive';
     const lease = this.#leases.get(name);

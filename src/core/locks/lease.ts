@@ -7,12 +7,13 @@ import { text } from '../model/text';
 import { timeLimits } from '../time-limits';
 import { hasCreatorEnded, processLabels } from './holder-process';
 
-/** How the names of the volumes begin that represent leases. */
+/** The prefix of the names of the volumes that represent leases. */
 export const LEASE_VOLUME_PREFIX = 'redis-topology-lab-lease-';
 
 /**
- * How often a holder shows that it is alive, ms. Like {@link MAX_RENEWAL_AGE_MS}, this never scales: other processes, of any version
- * and with any factor, may take over after the unscaled `timeLimits.lease`. A factor only makes us wait longer for them.
+ * How often a holder shows that it is alive, ms. Like {@link MAX_RENEWAL_AGE_MS}, this never scales: other processes,
+ * of any version and with any factor, may take over after the unscaled `timeLimits.lease`. A factor only makes us wait
+ * longer for them.
  */
 const RENEW_INTERVAL_MS = 2000;
 
@@ -53,7 +54,7 @@ export interface LeaseOptions {
   readonly signal?: AbortSignal;
   /** Called if there is a holder that may be dead, which takes some seconds to determine. */
   readonly onWait?: () => void;
-  /** To renew it more often than usual, so that others need not wait long for a sign of life. ms */
+  /** A shorter renewal interval than usual, so that others need not wait long for a sign of life, ms. */
   readonly renewMs?: number | undefined;
 }
 
@@ -154,7 +155,10 @@ class Lease {
     private readonly renewMs: number,
   ) {}
 
-  /** @param deadVolumes the volumes of a dead holder @throws LeaseTaken, Failure */
+  /**
+   * @param deadVolumes the volumes of a dead holder
+   * @throws LeaseTaken, Failure
+   */
   async acquire(deadVolumes: readonly string[]): Promise<void> {
     const startedAt = readClocks();
     const ownVolume = await this.#createVolume();

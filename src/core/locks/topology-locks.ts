@@ -35,7 +35,7 @@ export class TopologyLocks {
   /** Called when an operation in this window starts or ends. */
   readonly onChange = this.#changed.subscribe;
 
-  /** @param describeProcess how other windows and processes refer to this one */
+  /** @param describeProcess returns how other windows and processes refer to this one */
   constructor(private readonly describeProcess: () => string) {}
 
   /** The operation in this window that holds the topology; undefined if none does. */
@@ -44,10 +44,10 @@ export class TopologyLocks {
   }
 
   /**
-   * Runs `act` while holding the topology's lock.
+   * Runs `action` while holding the topology's lock.
    * @param doing describes the operation to anyone who wants the topology meanwhile
    * @param action receives an operation that can prove that it still holds the lock
-   * @throws Failure saying which operation holds the topology, since when and where; what `act` throws
+   * @throws Failure saying which operation holds the topology, since when and where; what `action` throws
    */
   async whileLocked<O extends OperationContext, T>(
     monitor: EngineMonitor,
@@ -191,9 +191,9 @@ function readHolder(json: string): LockHolder {
 }
 
 /**
- * The name of a topology's lease, which is the same in every window. The id of a discovered
- * topology depends on the route by which a window reaches the engine; the ids of its containers do not. They change when
- * a repair replaces containers, so {@link findOverlappingLocks} finds the leases that were taken before that.
+ * The name of a topology's lease, which is the same in every window. The id of a discovered topology depends on the
+ * route by which a window reaches the engine; the ids of its containers do not. They change when a repair replaces
+ * containers, so {@link findOverlappingLocks} finds the leases that were taken before that.
  */
 function lockName({ id, origin, nodes }: TopologySnapshot): string {
   const [firstContainerId] = nodes.flatMap(({ container }) => container?.id || []).sort();

@@ -19,7 +19,7 @@ import { type Lease, takeLease } from './lease';
 /** What the holder of a lease says about its operation, so that the views of other windows can explain its symptoms. */
 export interface OperationAnnouncement extends Pick<RunningOperation, 'doing' | 'effects'> {
   readonly topology: string;
-  /** Lets the holder recognize its own. */
+  /** Lets the holder recognize its own announcements. */
   readonly origin: string;
 }
 
@@ -92,7 +92,7 @@ export async function takeWorkLease(
 }
 
 /**
- * Removes the chosen leases of work on a topology. A holder that was only standing still finds its lease lost.
+ * Removes the chosen work leases of a topology. A holder that was only suspended finds its lease lost.
  * @throws Failure
  */
 export async function revokeWorkLeases(

@@ -7,7 +7,7 @@ export interface KnownMessage {
   /** Follows a colon after the name of the node. */
   readonly cause: Text;
   readonly advice: Text;
-  /** The settings that lead to it, which the message does not name. */
+  /** The settings that cause the message, although it does not name them. */
   readonly settings?: readonly SettingName[];
 }
 

@@ -17,7 +17,7 @@ import {
 
 // A container's log spans all of its runs, so each function here first discards what is no longer current.
 
-/** The entry that matches the earliest of the patterns. */
+/** The message of the entry that matches the earliest of the patterns. */
 function bestMatch(log: ServerLog, patterns: readonly { readonly pattern: RegExp }[]): string | undefined {
   for (const { pattern } of patterns) {
     const entry = log.find(({ message }) => pattern.test(message));
@@ -26,20 +26,20 @@ function bestMatch(log: ServerLog, patterns: readonly { readonly pattern: RegExp
   return undefined;
 }
 
-/** The server's entries from the last `ms` before its newest one. */
+/** The server's entries from the last `durationMs` before its newest one. */
 export function latestEntries(log: ServerLog, durationMs: number): ServerLog {
   const newestAt = log.findLast(({ at }) => at !== undefined)?.at ?? 0;
   return log.filter(({ at }) => at !== undefined && newestAt - at <= durationMs);
 }
 
 /**
- * What never says why a server exited. Before 7.2, ordinary progress is logged as warnings. A message that quotes a whole
- * line of a file ends on a line of its own.
+ * Messages that never say why a server exited. Before 7.2, ordinary progress is logged as warnings. A message that
+ * quotes a whole line of a file ends on a line of its own.
  */
 const HARMLESS_PATTERN =
   /overcommit|Transparent Huge|TCP backlog|no config file specified|just started|Configuration loaded|Server initialized|Sentinel ID is|maximum open files|does not require authentication|bus port is not authenticated|^[+-][a-z]|Cluster state changed|^Failed to resolve hostname|^Starting Redis Server|Changing databases number|^"\.$/i;
 
-/** What a server that was up logs when it gives up. Its other warnings may be unrelated to the exit. */
+/** The words that a running server logs when it aborts. Its other warnings may be unrelated to the exit. */
 const ABORT_PATTERN = /fatal|aborting|exiting|unrecoverable|terminating/i;
 
 /** The line that says why a container exited or its server did not start; undefined if the log ends without one. */

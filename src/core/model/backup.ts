@@ -13,9 +13,11 @@ export interface BackupShard {
   readonly bytes: number;
   /** The master's maxmemory in bytes; 0: none. Undefined if it was not recorded. */
   readonly limit?: number;
-  /** The slots of its shard, as the node saw them. Recorded only in the backup of a single cluster node. */
+  /** The slots of the master's shard, as the master saw them. Recorded only in the backup of a single cluster node. */
   readonly slots?: readonly SlotRange[];
-  /** Slots of other masters in which it may have had keys. Set only after an unfinished or failed slot move. */
+  /**
+   * Slots of other masters in which this master may have had keys. Set only after an unfinished or failed slot move.
+   */
   readonly foreignSlots?: readonly SlotRange[];
 }
 
@@ -28,11 +30,17 @@ interface WritesAfterOffset {
   readonly count: number | undefined;
 }
 
-/** The writes that a master has and other nodes lack, as a backup's record counts them. It has no keys, because labels are no secret. */
+/**
+ * The writes that a master has and other nodes lack, as a backup's record counts them. The summary names no keys,
+ * because anyone can read labels.
+ */
 export interface UnreplicatedWritesSummary {
   /** Where the master's stream ended. */
   readonly end: StreamPosition;
-  /** One for each other node with a history in common. Any of them may yet be elected. */
+  /**
+   * One entry for each other node that shares a replication history with the master. Any of these nodes may yet be
+   * elected.
+   */
   readonly after: readonly WritesAfterOffset[];
   /** The size of the backlog in bytes, if writes have been pushed out of it. */
   readonly overflowedBacklog?: number | undefined;
@@ -57,6 +65,9 @@ export interface Backup {
   readonly shards: readonly BackupShard[];
   /** How many shards of its cluster served slots then. Undefined for other shapes, and if it was not recorded. */
   readonly clusterShards?: number | undefined;
-  /** Set if it was made of one master whose data was about to be replaced. Its volume then has the list of these writes. */
+  /**
+   * Set if the backup was taken of one master whose data was about to be replaced. The backup's volume then has the
+   * list of these writes.
+   */
   readonly ownWrites?: UnreplicatedWritesSummary | undefined;
 }

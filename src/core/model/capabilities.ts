@@ -25,7 +25,7 @@ export function containerCapabilities({ pod, container }: NodeSnapshot): readonl
   return container ? CAPABILITIES_BY_STATE[container.state] : [];
 }
 
-/** Whether all that is missing is a start: no node runs, and each can. */
+/** Whether no node runs, and every node can be started. */
 export const isStopped = ({ nodes }: Pick<TopologySnapshot, 'nodes'>): boolean =>
   nodes.length > 0 && nodes.every((node) => containerCapabilities(node).includes('startable'));
 
@@ -59,7 +59,7 @@ export type DisplayRole = 'master' | 'replica' | 'sentinel';
 export const displayRoleOf = (node: NodeSnapshot): DisplayRole =>
   node.intended === 'sentinel' ? 'sentinel' : (observedRole(node) ?? 'replica');
 
-/** What can be done to a node now, as the words that its menus' `when` clauses match. */
+/** The node's current capabilities, as the context values that its menus' `when` clauses match. */
 export function nodeCapabilities(
   role: DisplayRole,
   node: NodeSnapshot,
@@ -89,7 +89,7 @@ export function nodeCapabilities(
   return dropRefusedInPartition(candidates, topology);
 }
 
-/** What conditions.ts refuses until a partition is healed. */
+/** The capabilities that conditions.ts refuses until a partition is healed. */
 const REFUSED_IN_PARTITION: ReadonlySet<string> = new Set([
   'startable',
   'stoppable',
@@ -209,7 +209,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   return dropRefusedInPartition(allowed, topology);
 }
 
-/** The context value's words for {@link AdditionKind}. */
+/** The context values for each {@link AdditionKind}. */
 type AdditionCapability = 'shardable' | 'replicable' | 'watchable' | 'unwatched';
 
 const CAPABILITY_BY_ADDITION: Readonly<Record<AdditionKind, AdditionCapability>> = {
@@ -219,6 +219,6 @@ const CAPABILITY_BY_ADDITION: Readonly<Record<AdditionKind, AdditionCapability>>
   sentinels: 'unwatched',
 };
 
-/** What can be added to a topology, as the words that menus' `when` clauses match. */
+/** The possible additions to a topology, as the context values that menus' `when` clauses match. */
 export const additionCapabilities = (topology: TopologySnapshot): readonly AdditionCapability[] =>
   possibleAdditions(topology).map((addition) => CAPABILITY_BY_ADDITION[addition]);

@@ -21,7 +21,10 @@ export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
   return selfPeer(node)?.slots ?? [];
 }
 
-/** The slots of a master that was not asked, according to a node that is connected to it. Undefined for every other node. */
+/**
+ * The slots of a master that we did not poll, according to a node that is connected to it. Undefined for every other
+ * node.
+ */
 export function slotsReportedByPeer(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,

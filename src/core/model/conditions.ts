@@ -34,7 +34,7 @@ export type TopologyAction =
   | 'partition'
   /** Any other operation that locks the topology, or starts nodes. */
   | 'change'
-  /** Until clients can use it, when nothing else is going to start or connect its nodes. */
+  /** Waiting until clients can use the topology, when nothing else is going to start or connect its nodes. */
   | 'wait'
   | 'repair'
   | 'failOver'
@@ -49,14 +49,14 @@ export type TopologyAction =
   | 'export';
 
 interface Condition {
-  /** Says that a topology is in this state; false if it is not. */
+  /** Returns the message that a topology is in this state, or false if it is not. */
   readonly describe: (topology: TopologySnapshot) => Text | false | undefined;
-  /** The way out. */
+  /** Advice on how to leave this state. */
   readonly next: Text;
   readonly remedy?: FailureAction;
-  /** What cannot work in this state. */
+  /** The actions that cannot work in this state. */
   readonly refuses?: readonly TopologyAction[];
-  /** What is tried, after a warning: it may fail, or its result would mislead. */
+  /** The actions that are tried after a warning, because they may fail, or their result would mislead. */
   readonly warns?: readonly TopologyAction[];
   /** Set if a repair may leave this state as it is. Its result then says so, after the outcome. */
   readonly outlastsRepair?: true;
@@ -224,7 +224,7 @@ const CONDITIONS: readonly Condition[] = [
     refuses: ['connect'],
   },
   {
-    // Starting such a node would mostly end in the same way.
+    // Starting such a node would mostly make it exit again.
     describe({ nodes }) {
       const names = nodes.filter(hasExitedUnexpectedly).map(({ name }) => name);
       return names.length > 0 && text('{0} exited unexpectedly', names.join(', '));
@@ -266,7 +266,7 @@ const CONDITIONS: readonly Condition[] = [
     warns: ['addNodes', 'apply', 'drill'],
     outlastsRepair: true,
   },
-  // For callers that cannot wait.
+  // These two conditions are for callers that cannot wait for the loading to end.
   {
     describe: (topology) => describeLoading(loadingMasters(topology)[0]),
     next: text('Wait until it is ready.'),
@@ -336,11 +336,11 @@ function findConditionFailure(
   return undefined;
 }
 
-/** The state that is left for another command than a repair, and what helps. */
+/** Describes a state that a repair does not end, and the command that does. */
 export const conditionLeftByRepair = (topology: TopologySnapshot): Failure | undefined =>
   findConditionFailure(topology, ({ outlastsRepair }) => outlastsRepair);
 
-/** Why an activity cannot work in a topology's state, and what helps; undefined if it may be tried. */
+/** Why an action cannot work in a topology's state, and what helps; undefined if it may be tried. */
 export const refusalOf = (topology: TopologySnapshot, action: TopologyAction): Failure | undefined =>
   findFailureForAction('refuses', topology, action);
 
@@ -355,11 +355,11 @@ export function assertFindingsShown(topology: TopologySnapshot): void {
   if (hidesFindings(topology)) assertActionPossible(topology, 'repair');
 }
 
-/** What the user should know about a topology's state before an activity, and what helps. */
+/** A warning about a topology's state before an action, with advice. */
 export const warningOf = (topology: TopologySnapshot, action: TopologyAction): Failure | undefined =>
   findFailureForAction('warns', topology, action);
 
-/** {@link warningOf}, where no remedy can be offered. */
+/** {@link warningOf} as one text, for places that can offer no remedy. */
 export function warningTextOf(topology: TopologySnapshot, action: TopologyAction): Text | undefined {
   const { what, next } = warningOf(topology, action) ?? {};
   return what && next && joinTexts([what, next], '. ');

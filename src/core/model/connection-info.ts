@@ -28,7 +28,8 @@ export interface ConnectionInfo {
   /** For when servers announce addresses that the client cannot reach; empty if none need translating. */
   readonly natMap: readonly AddressMapping[];
   /**
-   * The same for the addresses sentinels give for each other, for clients that discover sentinels through one another.
+   * Like `natMap`, for the addresses that sentinels give for each other. Some clients discover sentinels through one
+   * another.
    */
   readonly sentinelMap: readonly AddressMapping[];
   /** Maps the containers' addresses, for cluster clients that use them whatever the nodes announce. */

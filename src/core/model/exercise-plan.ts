@@ -19,7 +19,7 @@ export interface ExercisePlan {
   readonly steps: readonly ExerciseStep[];
 }
 
-/** It is done once its question is answered, its actions have run, and all its checks pass. */
+/** A step is done once its question is answered, its actions have run, and all its checks pass. */
 export interface ExerciseStep {
   readonly title: LocalizedString;
   readonly text: LocalizedString;
@@ -37,13 +37,16 @@ export interface ExerciseStep {
   readonly solution?: readonly ExerciseAction[];
 }
 
-/** Nodes by the role that they were created for, such as `master`, `replica2` or `sentinel1`, or one of {@link NODE_GROUPS}. */
+/**
+ * Nodes by the role that they were created for, such as `master`, `replica2` or `sentinel1`, or one of {@link
+ * NODE_GROUPS}.
+ */
 export type NodeSelector = string | readonly string[];
 
 /** `current-master` is where a client would send the command. */
 export const NODE_GROUPS = ['data-nodes', 'sentinels', 'current-master', 'current-replicas'] as const;
 
-/** All that is given must hold. */
+/** The conditions on a reply. All that are set must hold. */
 export interface ReplyExpectation {
   /** Compares only this field of a reply such as that of CLUSTER INFO or SENTINEL MASTER. */
   readonly field?: string;
@@ -67,7 +70,7 @@ export type ExerciseAction =
   | ({ readonly on: NodeSelector; readonly run: string | readonly string[] } & ReplyExpectation)
   | { readonly on: NodeSelector; readonly do: (typeof EXERCISE_NODE_ACTIONS)[number] }
   | { readonly do: 'heal' }
-  /** That many SETs, of the keys `PREFIX1`, `PREFIX2` and so on. */
+  /** Sends `traffic` SETs, of the keys `PREFIX1`, `PREFIX2` and so on. */
   | {
       readonly on: NodeSelector;
       readonly traffic: number;
@@ -85,11 +88,14 @@ export type ExerciseCheck = (
   /** The id of a rule, or `any` for every warning and error. */
   | { readonly finding: string; readonly present: boolean }
 ) & {
-  /** What the learner reads while it does not pass. */
+  /** The message that the learner sees while the check does not pass. */
   readonly missing?: LocalizedString;
 };
 
-/** Code that checks and solves a step. A plan has either none, or only the `STEPS` of its shape, in their order. */
+/**
+ * Code that checks and solves a step. A plan has either none, or only the `BUILT_IN_STEPS` of its shape, in their
+ * order.
+ */
 export interface BuiltInCheck {
   readonly builtIn: string;
 }

@@ -9,7 +9,7 @@ export interface ExerciseProgress {
   readonly done: number;
   /** By node id: in the replication exercise, and after the failover of the Sentinel exercise. */
   readonly copiedKeys?: Readonly<Record<string, CopiedKeys>> | undefined;
-  /** Oldest first. Without a `start` among them, it is the wiring exercise of its shape. */
+  /** Oldest first. Without a `start` note, the exercise is the wiring exercise of its shape. */
   readonly notes?: readonly ExerciseNote[] | undefined;
 }
 
@@ -28,7 +28,7 @@ export interface RecordedReply {
   /** Lines as redis-cli prints them. */
   readonly reply: readonly string[];
   readonly isCut?: boolean | undefined;
-  /** What a finding says. */
+  /** The message of a finding. */
   readonly what?: Text | undefined;
 }
 
@@ -64,7 +64,7 @@ export const keyOfNote = (note: ExerciseNote): string =>
     .filter(Boolean)
     .join('-');
 
-/** What two records say together. @returns `known` itself if `more` adds nothing */
+/** Merges two records of progress. @returns `known` itself if `incoming` adds nothing */
 export function mergeProgress(known: ExerciseProgress, incoming: ExerciseProgress): ExerciseProgress {
   const allNotes = [...(known.notes ?? []), ...(incoming.notes ?? [])].sort((a, b) => a.at - b.at);
   const notes = [...Map.groupBy(allNotes, keyOfNote).values()].flatMap((duplicates) =>

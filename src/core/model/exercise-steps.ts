@@ -52,7 +52,7 @@ function activeExerciseKind(snapshot: TopologySnapshot): ExercisePlan['kind'] {
   return start && (start.plan.kind ?? 'experiment');
 }
 
-/** Whether what is broken is so on purpose, and its steps say what to do about it. */
+/** Whether an exercise breaks the topology on purpose, and its steps say what to do about that. */
 export const isExperiment = (snapshot: TopologySnapshot): boolean =>
   activeExerciseKind(snapshot) === 'experiment';
 

@@ -171,7 +171,7 @@ export function errorMessage(error: unknown): string {
 /** The options of a Failure that quotes the error which caused it. */
 export const causedBy = (cause: unknown) => ({ why: errorMessage(cause), cause });
 
-/** What was looked up about a topology. @throws Failure if nothing was found */
+/** Returns the result of a lookup about a topology. @throws Failure if the lookup found nothing */
 export function requireExisting<T>(result: T | undefined): T {
   if (result === undefined) throw new Failure(text('This topology no longer exists.'));
   return result;
@@ -181,16 +181,19 @@ export function requireExisting<T>(result: T | undefined): T {
 export const describeWithCause = ({ what, why }: Pick<Failure, 'what' | 'why'>): Text =>
   why ? text('{0}: {1}', what, why) : what;
 
-/** A step that refuses knows only that it has changed nothing itself. This is a sentence of its own, so that it can be taken back. */
+/**
+ * A step that refuses knows only that it has changed nothing itself. This is a separate sentence, so that a caller that
+ * has made changes can remove it.
+ */
 export const NOTHING_CHANGED: Text = text('Nothing was changed.');
 
-/** The claim, followed by what to do next. */
+/** {@link NOTHING_CHANGED}, followed by the advice. */
 export const nothingChanged = (advice: Text): Text => text('{0} {1}', NOTHING_CHANGED, advice);
 
 /** For a step that refuses before it has changed anything. */
 export const nothingChangedFailure = (what: Text): Failure => new Failure(what, { next: NOTHING_CHANGED });
 
-/** Sentences without the claim; undefined if there are no others. */
+/** Removes {@link NOTHING_CHANGED} from a message; undefined if no other sentence is left. */
 export function withoutNothingChanged(message: Text | undefined): Text | undefined {
   if (!message || message.key === NOTHING_CHANGED.key) return undefined;
   if (message.key !== joinTexts(message.args, ' ')?.key) return message;
@@ -200,8 +203,8 @@ export function withoutNothingChanged(message: Text | undefined): Text | undefin
 }
 
 /**
- * Makes the failure of a later step say what the earlier ones have done. It stays the same object, because callers tell
- * the kinds of Failure apart.
+ * Adds the changes of earlier steps to the failure of a later one. It stays the same object, because callers tell the
+ * kinds of Failure apart.
  * @param changes whole sentences; none if nothing was done
  */
 export function addChangesToFailure(error: unknown, changes: readonly Text[]): unknown {

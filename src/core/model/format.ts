@@ -50,7 +50,10 @@ export function shortContainerId(id: string): string {
   return /^[0-9a-f]{64}$/.test(id) ? id.slice(0, 12) : id;
 }
 
-/** A number of writes, as exactly as polling tells it. Without `most`, there is no upper bound; from 0, it is unknown. */
+/**
+ * A number of writes, as exactly as polling tells it. Without `most`, there is no upper bound; if `least` is 0 too, the
+ * number is unknown.
+ */
 export interface WriteCount {
   readonly least: number;
   readonly most?: number | undefined;

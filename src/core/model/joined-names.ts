@@ -6,7 +6,7 @@ const NAME_LIST = new RegExp(`^${NAME_PATTERN}(?:, ${NAME_PATTERN})+$`, 'u');
 
 /**
  * Turns arguments such as `a, b` into lists, so that they get the display language's separator. Stored texts have such
- * arguments too. One that its template quotes is someone's own words, and stays.
+ * arguments too. An argument that the template puts in quotes is a quotation, and stays as it is.
  */
 export function withNameLists(message: Text): Text {
   const args = message.args.map((arg, i): TextArg => {

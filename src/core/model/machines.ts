@@ -5,7 +5,7 @@ export interface SwarmMachineInfo {
   readonly name: string;
   /** Its address in the Swarm. */
   readonly address: string;
-  /** Of Docker, such as 27.3.1. */
+  /** The machine's Docker version, such as 27.3.1. */
   readonly version: string;
 }
 

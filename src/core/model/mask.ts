@@ -45,7 +45,7 @@ const SECRET_OPTIONS = new Set([
 const NON_SECRET_WORD =
   /^(?:is|are|was|for|to|and|or|of|in|on|with|must|failed|called|command|pair|<\w+>|…)[.,;:)]*$/i;
 
-/** Its value is yes or no. */
+/** This Bitnami variable ends like the name of a secret, but its value is yes or no. */
 const ALLOW_EMPTY_PASSWORD = 'allow_empty_password';
 
 export const isSecretName = (name: string): boolean =>
@@ -84,7 +84,7 @@ export function maskCommand(args: readonly string[]): string {
   return maskArguments(args).join(' ');
 }
 
-/** The same, argument by argument. */
+/** Like {@link maskCommand}, but returns each argument separately. */
 export function maskArguments(args: readonly string[]): string[] {
   return maskWords(args, (arg) => maskAssignment(arg) ?? (/\s/.test(arg) ? maskSecrets(arg) : maskWord(arg)));
 }
@@ -102,7 +102,7 @@ export function maskRepeatedArguments(message: string, args: readonly string[]):
   for (const part of [...new Set(parts)].sort((a, b) => b.length - a.length)) {
     const maskedPart = maskArgument(part);
     if (maskedPart === part) continue;
-    // What was masked as running text may still show the end of a password with spaces.
+    // A part that was already masked as running text may still show the end of a password with spaces.
     for (const form of [part, maskSecrets(part)]) masked = masked.replaceAll(form, () => maskedPart);
     // A URL that was taken for a path has lost a slash, or everything up to its last one.
     const start = maskedPart.indexOf(`${MASK}@`);
@@ -158,7 +158,7 @@ function maskQuoted(word: string): string {
 
 const unquote = (word: string): string => /^(["'])(.*)\1[.,:;)]*$/s.exec(word)?.[2] ?? word;
 
-/** Masks words that are secret because of their position; `inside` masks secrets within the remaining words. */
+/** Masks words that are secret because of their position; `maskWithin` masks secrets within the remaining words. */
 function maskWords(words: readonly string[], maskWithin: (word: string) => string): string[] {
   const names = words.map(parseTrailingName);
   const userIndex = names.findIndex(({ name }) => name === 'user' || name === 'setuser');

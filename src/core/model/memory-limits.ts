@@ -3,9 +3,12 @@ import { type Text, text } from './text';
 
 /** A server's memory in bytes, and what the server does when it is full. */
 export interface ServerMemory {
-  /** What the server compares with its limit: without most replication and AOF buffers (evict.c, getMaxmemoryState). */
+  /**
+   * The memory that the server compares with its limit: without most replication and AOF buffers (evict.c,
+   * getMaxmemoryState).
+   */
   readonly used: number;
-  /** The part of it that keys take, with the tables that hold them. */
+  /** The memory that keys take, with the tables that hold them. */
   readonly data: number;
   /** `maxmemory`; 0: no limit. */
   readonly limit: number;
@@ -76,8 +79,8 @@ const bytesNeededFor = (incomingBytes: number, { backlogGrowth = 0 }: ServerMemo
 
 /**
  * Why data does not fit on a server, with the numbers; undefined if it fits. No eviction policy makes room for free.
- * @param incomingBytes bytes that the data will take
- * @param freedBytes bytes that are deleted before it arrives
+ * @param incomingBytes the size that the data will have
+ * @param freedBytes the size of the data that is deleted before the new data arrives
  */
 export function describeMemoryShortage(
   name: string,
@@ -104,7 +107,7 @@ const DATABASE_OVERHEAD_BYTES = 2 ** 20;
 /** Connection buffers, and a latency histogram for each command that a server runs for the first time. In bytes. */
 const TRANSFER_OVERHEAD_BYTES = 2 ** 19;
 
-/** What receiving slots costs a cluster node besides their keys, in bytes. */
+/** The bytes that a cluster node needs to receive slots, besides those of their keys. */
 export function importOverhead(target: ServerMemory, sources: readonly ServerMemory[]): number {
   const newDatabases = new Set(sources.flatMap(({ databases = [] }) => databases));
   for (const database of ['db0', ...(target.databases ?? [])]) newDatabases.delete(database);

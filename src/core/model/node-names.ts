@@ -3,7 +3,7 @@ import { Failure } from './failure';
 import type { NodeSnapshot } from './snapshot';
 import { nameList, render, type Text, text } from './text';
 
-/** These stand for the node that has the role now, and so never for a container or service of that name. */
+/** A role name stands for the node that currently has the role, and never for a container or service of that name. */
 export const isRoleName = (name: string): boolean => ['master', 'replica', 'sentinel'].includes(name);
 
 /** The nodes with this name or id; else those in the container of this name; else those of this Compose service. */
@@ -40,7 +40,7 @@ export const joinNames = (nodes: readonly { readonly name: string }[]): string =
 export const shortNameList = (nodes: readonly { readonly name: string }[]): Text =>
   nameList([...nodes.slice(0, 3).map(({ name }) => name), ...(nodes.length > 3 ? ['…'] : [])]);
 
-/** The same as a string, for findings and repairs, which are grouped by comparing their arguments. */
+/** {@link shortNameList} as a string, for findings and repairs, which are grouped by comparing their arguments. */
 export const joinFirstNames = (nodes: readonly { readonly name: string }[]): string =>
   render(shortNameList(nodes));
 

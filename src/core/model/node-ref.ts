@@ -2,7 +2,7 @@
 export interface NodeRef {
   readonly id: string;
   readonly name: string;
-  /** Address on the topology's network. That of a new master may be a hostname. */
+  /** The address on the topology's network. For a new master, it may be a hostname. */
   readonly ip: string;
   readonly port: number;
 }

@@ -16,8 +16,8 @@ export interface OperationContext {
   /** Given to an operation that has no lock yet, because it may not need one. @throws Failure if the topology is busy */
   readonly withLock?: (<T>(action: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
   /**
-   * Lets other processes have the topology while `act` runs, and then waits for the lock again. Undefined if nothing is
-   * locked. If that fails, `proveLock` throws from then on.
+   * Lets other processes have the topology while `action` runs, and then waits for the lock again. Undefined if nothing
+   * is locked. If getting the lock again fails, `proveLock` throws from then on.
    * @throws Failure
    */
   readonly withoutLock?: (<T>(action: () => Promise<T>) => Promise<T>) | undefined;

@@ -34,7 +34,7 @@ export const stripControlChars = (value: string): string => value.replace(/[^\P{
 /** A string for a Compose file, which would otherwise substitute variables after a dollar sign. */
 export const composeString = (value: string): string => doubleQuoted(value).replaceAll('$', '$$$$');
 
-/** A word for a server's configuration file, quoted if necessary; see {@link splitConfigLine}. */
+/** An argument for a server's configuration file, quoted if necessary; see {@link splitConfigLine}. */
 export const quoteConfigArg = (value: string): string =>
   /^[\w.:@/-]+$/.test(value) ? value : configString(value);
 
@@ -46,7 +46,7 @@ export const configString = (value: string): string =>
 const hexEscape = (char: string): string =>
   char > '\x7f' ? char : `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;
 
-/** A stretch of a word, with its place in the line. */
+/** A part of a word, with its position in the line. */
 interface WordPiece {
   readonly start: number;
   readonly end: number;
@@ -87,7 +87,7 @@ export function* splitWords(line: string): Generator<SplitWord> {
   }
 }
 
-/** @param offset the place of the opening quote */
+/** @param offset the position of the opening quote */
 function quotedPieces(quoted: string, offset: number): WordPiece[] {
   const matches = quoted.slice(1, -1).matchAll(quoted.startsWith('"') ? IN_DOUBLE_QUOTES : IN_SINGLE_QUOTES);
   return Array.from(matches, ({ 0: raw, 1: hex, 2: char, index }) => {

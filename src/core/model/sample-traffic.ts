@@ -23,13 +23,14 @@ export const SAMPLE_KEY_PREFIX = 'topology-lab:sample:';
  */
 export const SENDER_KEY = `${SAMPLE_KEY_PREFIX}sender`;
 
-/** What a removal and a restore write to {@link SENDER_KEY}. */
+/** The values that a removal and a restore write to {@link SENDER_KEY}. */
 export const SENDER_STOPPED = 'stopped';
 export const SENDER_STOPPED_BY_RESTORE = 'stopped by a restore';
 
 /**
- * How the names of connections begin that change sample keys, and that restore data. Each side connects first and then
- * looks for the other in CLIENT LIST, so at least one sees the other, and a process that dies leaves no lock behind.
+ * The name prefixes of the connections that change sample keys, and of those that restore data. Each side connects
+ * first and then looks for the other in CLIENT LIST, so at least one sees the other, and a process that dies leaves no
+ * lock behind.
  */
 export const SAMPLE_CLIENT_PREFIX = `${OWN_CLIENT_NAME}:sample`;
 export const RESTORE_CLIENT_PREFIX = `${OWN_CLIENT_NAME}:restore`;

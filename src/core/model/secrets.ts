@@ -2,7 +2,7 @@ import type { IntendedRole } from './snapshot';
 import type { UserName, UserPasswords } from './spec';
 import { type Text, text } from './text';
 
-/** What must never appear in a spec, label, command line or log. */
+/** The values that must never appear in a spec, label, command line or log. */
 export interface TopologySecrets {
   /** Password of the data nodes' default user. */
   readonly password?: string;
@@ -56,7 +56,7 @@ const ALPHABET = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnpqrstuvwxyz23456789';
 
 const PASSWORD_LENGTH = 32;
 
-/** A random password of 32 characters, about 185 bits. `below(n)` must return a random integer from 0 to n - 1. */
+/** A random password of 32 characters, about 185 bits. `randomInt(n)` must return a random integer from 0 to n - 1. */
 export function randomPassword(randomInt: (n: number) => number): string {
   return Array.from({ length: PASSWORD_LENGTH }, () => ALPHABET[randomInt(ALPHABET.length)] ?? '').join('');
 }
@@ -80,7 +80,6 @@ export interface CertificateIssuer {
   issue(node: CertificateSubject): NodeCertificate;
 }
 
-/** What a node's certificate is issued for. */
 export interface CertificateSubject {
   /** Container name. We check for it no matter which way we reach the node. */
   readonly container: string;

@@ -47,9 +47,9 @@ function withOneSlot(template: string, args: readonly unknown[]): string {
 const isOne = (arg: unknown): boolean => arg === 1 || arg === '1';
 
 /**
- * Puts what an English template counts into the singular where the count is 1. VS Code's translations have no plural
- * forms, and a sentence with three counts would need eight templates. If more than the noun and the verb after it must
- * change, write a separate template.
+ * Puts the nouns that an English template counts into the singular where the count is 1. VS Code's translations have no
+ * plural forms, and a sentence with three counts would need eight templates. If more than the noun and the verb after
+ * it must change, write a separate template.
  */
 export function withSingulars(template: string, args: readonly unknown[]): string {
   const adjusted = withOneSlot(template, args);

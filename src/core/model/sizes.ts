@@ -6,7 +6,7 @@ import { topologyStructure } from './topology';
 /** The smallest majority. Every failover needs that many sentinels or masters, and it is the recommended quorum. */
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
-/** What the user should know about a number of sentinels and their quorum. */
+/** Remarks on a number of sentinels and their quorum. */
 export function quorumRemarks(sentinels: number, quorum: number): Text[] {
   const majority = majorityOf(sentinels);
   const remarks = [
@@ -80,7 +80,9 @@ export function withCurrentSizes(spec: Spec, roles: readonly IntendedRole[]): Sp
   }
 }
 
-/** In bytes, more would not be exact in JavaScript, and would finally overflow in the server. */
+/**
+ * A larger value would not be exact in JavaScript when converted to bytes, and would finally overflow in the server.
+ */
 export const MAX_MEGABYTES = 2 ** 33 - 1;
 
 export const isMajority = (votes: number, voters: number): boolean => votes >= majorityOf(voters);

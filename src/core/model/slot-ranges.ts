@@ -1,4 +1,4 @@
-/** Formats ranges as "0–5460, 7000". Ranges beyond the first `most` are left out. */
+/** Formats ranges as "0–5460, 7000". Ranges beyond the first `maxRanges` are left out. */
 export function formatSlots(ranges: readonly SlotRange[], maxRanges = 4): string {
   const parts = ranges.slice(0, maxRanges).map(([a, b]) => (a === b ? `${a}` : `${a}–${b}`));
   return ranges.length > maxRanges ? `${parts.join(', ')}, …` : parts.join(', ');

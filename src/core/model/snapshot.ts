@@ -29,7 +29,7 @@ export interface ContainerFacts {
   readonly service?: string;
   readonly image: string;
   readonly state: ContainerState;
-  /** The engine's own words, such as "Exited (137) 3 seconds ago". */
+  /** The engine's status text, such as "Exited (137) 3 seconds ago". */
   readonly status: string;
   /** Address on the topology's network; undefined if the container is not running and has no fixed address. */
   readonly ip: string | undefined;
@@ -41,7 +41,7 @@ export interface ContainerFacts {
   readonly networkId?: string | undefined;
   /** The engine host's address in its networks. Nodes in other networks seem to come from there. */
   readonly gateways?: readonly string[];
-  /** Those of its networks, such as 172.18.0.2/16. */
+  /** The subnets of its networks, such as 172.18.0.2/16. */
   readonly subnets?: readonly string[];
   /**
    * The network it was created in, if it runs but is no longer connected to any: neither clients nor other nodes can
@@ -53,12 +53,14 @@ export interface ContainerFacts {
    * meet there, `ip` is 127.0.0.1. `cutOffFrom` names the holder if that stopped while this node kept running.
    */
   readonly sharedNetwork?: { readonly holder: string; readonly ip: string | undefined } | undefined;
-  /** Where programs in it reach its server while a partition keeps that off 127.0.0.1. */
+  /**
+   * The address at which programs in the container reach its server while a partition keeps the server off 127.0.0.1.
+   */
   readonly loopback?: string;
   readonly volumeName: string | undefined;
   /** The machine that it is on, if the engine is a Swarm. */
   readonly machine?: string | undefined;
-  /** The machine does not respond, so everything else is as it was before. */
+  /** The machine does not respond, so all other fields have their last known values. */
   readonly machineIsAway?: boolean;
 }
 
@@ -75,9 +77,9 @@ export interface ConnectedReplica {
   readonly delay?: { readonly offset: number; readonly since: number; readonly ms: number };
 }
 
-/** What tells how much a server has written. losses/write-history.ts compares two readings. */
+/** The counters that tell how much a server has written. losses/write-history.ts compares two readings. */
 export interface WriteCounters {
-  /** Calls of commands that write, also those from its master; undefined if it does not tell. */
+  /** Calls of commands that write, also those from its master; undefined if the server does not report them. */
   readonly commands: number | undefined;
   /** Changes to keys since the last save. Expiry and eviction do not count. */
   readonly changes: number;
@@ -94,7 +96,7 @@ export interface SyncCounters {
   /** The resynchronizations that it has served. */
   readonly full: number;
   readonly partial: number;
-  /** What it has received from masters. Unknown before Redis 7. */
+  /** The bytes that it has received from masters. Unknown before Redis 7. */
   readonly receivedBytes: number | undefined;
 }
 
@@ -123,7 +125,7 @@ export interface ServerFacts {
   /** Whether it writes every change to an append-only file. */
   readonly appendOnlyFile: boolean;
   readonly syncs?: SyncCounters;
-  /** What counts towards maxclients, and that limit. */
+  /** The connections that count towards maxclients, and that limit. */
   readonly connections?: { readonly used: number; readonly limit: number };
   /** The bytes that count towards maxmemory. Set if there is a limit, and no key that the server may evict. */
   readonly unevictableMemory?: number;
@@ -225,7 +227,7 @@ export type NodeAnswer =
       readonly since: number;
       readonly cause: string;
       readonly reason: UnreachableReason;
-      /** Set when the failure was on our side, such as an unreadable TLS file: the same in translatable text. */
+      /** Set when the failure was on our side, such as an unreadable TLS file: the cause as translatable text. */
       readonly failure?: Pick<Failure, 'what' | 'why' | 'next'>;
       /** Set if nothing refused us or hung up: for how long we have waited, and the answer before that. */
       readonly unanswered?: { readonly forMs: number; readonly last?: NodeAnswer | undefined };
@@ -296,7 +298,7 @@ export interface NodeSnapshot {
   readonly soleWrites?: WriteCount | undefined;
   /** Only in snapshots for views (health/shown-state.ts): it is slow, and `answer` is its last one. */
   readonly isSlow?: true;
-  /** What findings need beyond the answer; only in examined snapshots (diagnosis/evidence/diagnostics.ts). */
+  /** The facts that findings need beyond the answer; only in examined snapshots (diagnosis/evidence/diagnostics.ts). */
   readonly evidence?: NodeEvidence | undefined;
 }
 
@@ -342,7 +344,7 @@ export interface MissingParts {
   readonly nodes: readonly MissingNode[];
   /** Its network is gone, or is no longer the one that its containers were connected to. */
   readonly network: boolean;
-  /** The same for the container whose network the nodes share. */
+  /** The container whose network the nodes share is gone, or is no longer the one that they were connected to. */
   readonly holder: boolean;
 }
 
@@ -356,7 +358,9 @@ export interface UnfinishedRestore {
   readonly volume: string;
   /** Whether clients may still be locked out of a node that is running. */
   readonly refusesClients?: boolean;
-  /** Whether that is all: the data had not been touched yet, or was complete. */
+  /**
+   * Whether the data is intact, so that only the lockout remains: the data had not been touched yet, or was complete.
+   */
   readonly isDataWhole?: boolean;
 }
 
@@ -374,7 +378,7 @@ export interface GroupingDoubt {
   readonly isUnlikely?: boolean;
 }
 
-/** What an operation does on purpose, by node id. */
+/** The intended effects of an operation, by node id. */
 export interface OperationEffects {
   readonly starts?: readonly string[];
   readonly stops?: readonly string[];
@@ -435,13 +439,13 @@ export interface TopologySnapshot {
   readonly absentMachines?: readonly AbsentMachine[];
   /** Watched by address: no sentinel is known, but the servers did not let us rule them out. */
   readonly maybeSentinels?: boolean;
-  /** Watched by address: those that the user named and that lead to several servers, as `host:port`. */
+  /** Watched by address: the addresses that the user named and that lead to several servers, as `host:port`. */
   readonly sharedAddresses?: readonly string[];
-  /** Watched by address: those that the user named and that are silent, although no member is missing. */
+  /** Watched by address: the addresses that the user named and that do not respond, although no member is missing. */
   readonly silentAddresses?: readonly string[];
   /** Discovered: the addresses that lead to the engine's machine. Read them with `placeOf`. */
   readonly hostAddresses?: readonly string[];
-  /** Never set once the user has said what belongs to it. */
+  /** Never set once the user has said which servers belong to the topology. */
   readonly doubt?: GroupingDoubt | undefined;
   /** Nodes of additions that are running or were interrupted; absent if there are none. */
   readonly joining?: readonly JoiningNode[];
@@ -544,7 +548,7 @@ export interface AbsentMachine {
   /** Its address in the Swarm. */
   readonly address: string;
   /**
-   * `silent`: it no longer responds. `down`: the same, but already when we connected, so nobody knows its containers.
+   * `silent`: it no longer responds. `down`: it did not respond even when we connected, so nobody knows its containers.
    * `unreachable`: it is up, but no context leads to its engine.
    */
   readonly state: 'silent' | 'down' | 'unreachable';

@@ -13,7 +13,7 @@ interface CommonSpec {
   readonly firstPort: number;
   /** With `users`, the default user is off and every client logs in as one of {@link USER_NAMES}. */
   readonly auth: 'none' | 'password' | 'users';
-  /** What the user `app` may do. Only with `users`; absent: {@link DEFAULT_APP_RIGHTS}. */
+  /** The rights of the user `app`. Only with `users`; absent: {@link DEFAULT_APP_RIGHTS}. */
   readonly appRights?: AppRights;
   /** Only TLS connections, with certificates from the topology's own authority; absent: no TLS. */
   readonly tls?: true;

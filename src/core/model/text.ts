@@ -28,7 +28,7 @@ export function text(template: string, ...args: TextArg[]): Text {
 
 /**
  * A text that the editor words differently, because the usual one names what is typed on the command line or in a file.
- * @param editorText only its template counts. It gets the arguments of `usual`, and need not use them all
+ * @param editorText only its template counts. It gets the arguments of `defaultText`, and need not use them all
  */
 export const inEditor = (defaultText: Text, editorText: Text): Text => ({
   ...defaultText,

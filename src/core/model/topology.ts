@@ -86,8 +86,8 @@ export function nodeAddressOf(node: NodeSnapshot): string | undefined {
 }
 
 /**
- * The other servers in a node's container. Servers are compared by port, because a sentinel that monitors two topologies
- * appears in both.
+ * The other servers in a node's container. Servers are compared by port, because a sentinel that monitors two
+ * topologies appears in both.
  * @param allNodes the nodes of all topologies
  */
 export const otherNodesInContainer = (
@@ -101,7 +101,7 @@ export function findNodeAt(snapshot: TopologySnapshot, ip: string, port: number)
   return snapshot.nodes.find((n) => isNodeAt(n, ip, port)) ?? findCutOffNodeByPort(snapshot, port);
 }
 
-/** The name of that node, or the address if there is none. */
+/** The name of the node at an address, or the address if there is none. */
 export const nodeNameAt = (snapshot: TopologySnapshot, ip: string, port: number): string =>
   findNodeAt(snapshot, ip, port)?.name ?? `${ip}:${port}`;
 
@@ -145,7 +145,7 @@ export const shardMasterOf = (
   snapshot: TopologySnapshot,
 ): NodeSnapshot | undefined => master ?? replicas.find((n) => isMasterReportedByPeer(n, snapshot));
 
-/** How a replica's master sees it; undefined if the master does not answer or does not list it. */
+/** The entry for a replica in its master's INFO; undefined if the master does not answer or does not list it. */
 export function replicaEntryOnMaster(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
@@ -235,7 +235,7 @@ const byShardAndIndex = (a: NodeSnapshot, b: NodeSnapshot) =>
 /**
  * Groups replicas under the master they report. A node that does not answer goes where the rest of its cluster places
  * it, otherwise with the nodes of the shard it was created for. The order follows creation, not current roles, so nodes
- * keep their position after a failover. Of rival masters, the rightful one comes first.
+ * keep their position after a failover. Of rival masters, the authoritative one comes first.
  */
 export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure {
   const sentinels = sentinelNodes(snapshot).sort(byShardAndIndex);
@@ -338,7 +338,7 @@ export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
 export const refusesOurPassword = ({ answer }: Pick<NodeSnapshot, 'answer'>): boolean =>
   answer.kind === 'unreachable' && answer.reason === 'auth';
 
-/** Where a node looks for the other nodes of its topology. */
+/** The addresses that a node has for the other nodes of its topology. */
 export function peerAddressesOf({
   answer,
 }: NodeSnapshot): readonly { readonly ip: string; readonly port: number }[] {

@@ -17,19 +17,22 @@ export const MAX_NODES = 100;
 /** A sentinel accepts more, but reads its settings as 32-bit numbers when it starts again (sentinel.c, `atoi`). */
 const MAX_SENTINEL_SETTING = 2 ** 31 - 1;
 
-/** A replica asks for votes only four node timeouts after its last attempt, which at first is in 1970. ms */
+/** A replica asks for votes only four node timeouts after its last attempt, which at first is in 1970. */
 const MAX_NODE_TIMEOUT_MS = 400_000_000_000;
 
 /** A cluster checks its nodes only every 100 ms. */
 export const MIN_NODE_TIMEOUT_MS = 100;
 
-/** How much of a user's line a problem quotes, characters. */
+/** The number of characters of a user's line that a problem quotes. */
 const MAX_QUOTED_LENGTH = 80;
 
 const truncate = (line: string): string =>
   line.length > MAX_QUOTED_LENGTH ? `${line.slice(0, MAX_QUOTED_LENGTH)}…` : line;
 
-/** All errors and warnings about a spec. @param machines those of a Swarm that it is to be created on */
+/**
+ * All errors and warnings about a spec.
+ * @param machines the machines of the Swarm that the topology is to be created on
+ */
 export function specProblems(
   spec: Spec,
   takenNames: readonly string[],
@@ -217,7 +220,6 @@ const IMAGE_REFERENCE = new RegExp(
   `^(?:${REGISTRY_HOST_PATTERN}/)?${PATH_COMPONENT_PATTERN}(?:/${PATH_COMPONENT_PATTERN})*(?::${TAG_PATTERN})?(?:@${DIGEST_PATTERN})?$`,
 );
 
-/** An example of an image in a private registry. */
 export const EXAMPLE_PRIVATE_IMAGE = 'registry.example:5000/team/valkey:9.1';
 
 /**

@@ -6,7 +6,7 @@ import { type Text, text } from '../model/text';
 
 /**
  * Servers go on connecting after an operation has succeeded. Sentinels are the slowest: they need about 12 s to make a
- * replica of an old master. What lasts longer than this is a problem. ms
+ * replica of an old master. A symptom that lasts longer than this is a problem. In ms.
  */
 const SETTLE_GRACE_MS = 20_000;
 
@@ -20,7 +20,7 @@ const creationOperationOf = (topology: TopologySnapshot): RunningOperation => ({
 export class RunningOperations {
   /** Marks the announcements of the operations that begin here. */
   readonly origin: string = randomUUID();
-  /** With the id of each one's topology. */
+  /** Maps each operation to the id of its topology. */
   readonly #operations = new Map<RunningOperation, string>();
 
   constructor(private readonly onChange: (topologyId: string) => void) {}
@@ -38,7 +38,10 @@ export class RunningOperations {
     return [...this.#operations].some(([{ effects }, id]) => id === topologyId && effects.removesAll);
   }
 
-  /** @returns a function that ends it, and is told whether its effects may last a little longer. Only its first call counts */
+  /**
+   * @returns a function that ends the operation; its argument says whether the effects may last a little longer. Only
+   * its first call counts
+   */
   begin(topologyId: string, doing: Text, effects: OperationEffects): (needsSettling: boolean) => void {
     const operation = { doing, effects, since: Date.now() };
     this.#operations.set(operation, topologyId);
@@ -53,7 +56,7 @@ export class RunningOperations {
     };
   }
 
-  /** Notes the creation or addition that has succeeded between two listings. */
+  /** Records a creation or an addition that has succeeded between two listings. */
   recordCompletions(before: TopologySnapshot | undefined, after: TopologySnapshot): void {
     if (before?.state === 'creating' && after.state === 'complete')
       this.#keepWhileSettling(after.id, creationOperationOf(after));

@@ -164,7 +164,10 @@ const topologyAndNodeNames = ({ name, nodes }: TopologySnapshot): string[] => [
   ...nodes.map((node) => node.name),
 ];
 
-/** For when no data node has a container from which the password could be read. A sentinel accepts the one it sends. */
+/**
+ * The login from a sentinel's configuration, for when no data node has a container to read the password from. A
+ * sentinel accepts the password that it sends to others.
+ */
 async function readSentinelLogin(engine: Engine, node: NodeSnapshot): Promise<Login | undefined> {
   if (node.intended !== 'sentinel' || !node.container) return undefined;
   const conf = await readContainerFile(engine, node.container.id, SENTINEL_CONF_PATH);
@@ -173,7 +176,7 @@ async function readSentinelLogin(engine: Engine, node: NodeSnapshot): Promise<Lo
   return password === undefined ? undefined : adminLogin({ password }, 'sentinel');
 }
 
-/** What is read back from the files of a topology's nodes, once. A reading that fails is not kept. */
+/** Caches a value that is read back from the files of a topology's nodes. A failed read is not cached. */
 function readOnce<T>(cache: Map<string, Promise<T>>, topologyId: string, read: () => Promise<T>): Promise<T> {
   return getOrCreate(cache, topologyId, () =>
     read().catch((error: unknown) => {

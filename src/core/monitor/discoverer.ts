@@ -50,7 +50,10 @@ export interface Discoverer {
   readonly busy: boolean;
   /** Whether a connection is in use by discovery, given its key. Others must not close it. */
   isUsing(key: string): boolean;
-  /** Updates the known containers. @param mayExamine whether new ones may be examined now */
+  /**
+   * Updates the known containers.
+   * @param mayExamine whether new ones may be examined now
+   */
   updateContainers(rows: readonly ContainerRow[], mayExamine: boolean): void;
   /**
    * Waits for examinations in progress, for at most the given time, ms.
@@ -70,7 +73,7 @@ export interface Discoverer {
   containerNamed(name: string): ContainerFacts | undefined;
   /** The names of the stopped containers that seem to be servers. */
   readonly stoppedNames: string[];
-  /** A server answered, or failed to. */
+  /** Called when a server has answered, or failed to. */
   onAnswer(node: ServerLocation, answer: NodeAnswer): void;
   /** The login for a server: entered by the user, or found in its configuration. */
   loginOf(node: ServerLocation): Promise<Login | undefined>;

@@ -17,7 +17,7 @@ interface EngineConnectionOptions extends MonitorContext {
   readonly listAll: () => Promise<void>;
   readonly onEvent: (event: EngineEvent) => void;
   readonly onLeaseEvent: () => void;
-  /** Events are arriving (again). Those in between were missed. */
+  /** Called when events begin to arrive, or arrive again. The events in between were missed. */
   readonly onEventsConnected: () => void;
 }
 

@@ -93,7 +93,8 @@ export class EngineMonitor implements Provisioner {
       ...context,
       engine: () => (this.#viewers.hasAny ? this.#engineConnection.engine : undefined),
       refresh: async (topologyId) => {
-        // What its nodes have discarded is judged next, so the backups that it has made must be known.
+        // The data that its nodes have discarded is judged next, so the backups that the operation has made must be
+        // known.
         this.#lister.scheduleCatchUp();
         await this.#lister.containers();
         await this.queryNodes(topologyId);
@@ -158,7 +159,7 @@ export class EngineMonitor implements Provisioner {
     await this.#creationsSettled;
   }
 
-  /** {@inheritDoc WorkInProgress.endedWork} */
+  /** {@inheritDoc WorkInProgress.readWorkEndedCheck} */
   async readWorkEndedCheck(topologyId: string): Promise<(lease: string) => boolean> {
     return this.#lister.work.readWorkEndedCheck(await this.connect(), topologyId);
   }
@@ -189,12 +190,12 @@ export class EngineMonitor implements Provisioner {
     return this.query(topologyId);
   }
 
-  /** {@inheritDoc Polling.hadAppendOnlyFile} */
+  /** {@inheritDoc NodePoller.hadAppendOnlyFile} */
   hadAppendOnlyFile(containerId: string): boolean | undefined {
     return this.#poller.hadAppendOnlyFile(containerId);
   }
 
-  /** Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. */
+  /** Sets what a viewer is viewing: a topology's id, `all`, or undefined for nothing. */
   setViewing(viewer: string, subject: string | undefined): void {
     const isFirstViewer = !this.#viewers.hasAny;
     this.#viewers.set(viewer, subject);
@@ -259,7 +260,7 @@ export class EngineMonitor implements Provisioner {
     this.credentials.remember(topologyId, secrets);
   }
 
-  /** Call when the creation has ended. `proven` says whether the topology was verified to be ready. */
+  /** Call when the creation has ended. `isVerified` says whether the topology was verified to be ready. */
   endCreating(topologyId: string, isVerified: boolean): void {
     const { creating, complete, failed } = this.#lister.marks;
     creating.delete(topologyId);
@@ -329,7 +330,7 @@ export class EngineMonitor implements Provisioner {
   }
 }
 
-/** What a monitor needs of the features. src/features.ts hands it in. */
+/** The functions that a monitor needs from later folders. src/features.ts provides them. */
 export interface MonitorFeatures {
   createDiscoverer(options: DiscoveryOptions): Discoverer;
   readonly advanceExercise: AdvanceExercise;

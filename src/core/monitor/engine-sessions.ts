@@ -6,12 +6,15 @@ import { ReplicationHistory } from './history/history-recorder';
 import type { Diagnoser, TopologySource } from './roles';
 import type { StoreChange } from './store';
 
-/** What a session needs of the features. src/features.ts hands it in. */
+/** The functions that a session needs from later folders. src/features.ts provides them. */
 export interface SessionFeatures {
   createDiagnoser(source: TopologySource, isMoving?: (topologyId: string) => boolean): Diagnoser;
   /** Ticks the last step of each exercise, and writes the progress to the engine. */
   trackExercises(monitor: EngineMonitor, diagnostics: Diagnoser): DisposableLike & { flush(): Promise<void> };
-  /** Gives the live count of a replaced master's writes what happened before polling began. @returns what ends that */
+  /**
+   * Adds to the live count of a replaced master's writes those that happened before polling began.
+   * @returns a function that stops this
+   */
   trackLostWrites(monitor: EngineMonitor): () => void;
 }
 
@@ -50,7 +53,7 @@ interface EngineSessionOptions extends SessionOptions<EngineMonitor> {
   readonly requestedEngine: string | undefined;
 }
 
-/** The session of an engine, which also keeps timelines and the progress of exercises there. */
+/** The session of an engine, which also stores the activity logs and the progress of exercises there. */
 export class EngineSession extends Session<EngineMonitor> {
   /**
    * Identifies the engine's row in the tree and its session in commands. This is not the engine's id, as the session
@@ -77,7 +80,7 @@ export class EngineSession extends Session<EngineMonitor> {
     return (engine.kind === 'idle' ? '' : engine.name) || (this.requestedEngine ?? '');
   }
 
-  /** Writes the timelines and the progress of exercises to the engine. Call before the process ends. */
+  /** Writes the activity logs and the progress of exercises to the engine. Call before the process ends. */
   async flush(): Promise<void> {
     await this.activity.whenIdle();
     await Promise.all([this.#activityVolumes.flush(), this.#exercises.flush()]);

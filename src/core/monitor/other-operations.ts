@@ -17,7 +17,7 @@ interface OtherOperationsOptions extends MonitorContext {
 /** A lease ends or lapses without an event, so it is read this often, ms. */
 const LEASE_POLL_INTERVAL_MS = 500;
 
-/** Keeps the operations that other windows and processes announce in their leases among the store's activities. */
+/** Adds the operations that other windows and processes announce in their leases to the store's running operations. */
 export class OtherOperations {
   readonly #leases = new LeaseWatch();
   /** By the description of the lease's holder, since successive operations take a lease of the same name. */
@@ -64,7 +64,10 @@ export class OtherOperations {
     }
   }
 
-  /** A lease does not say what its operation has done. Until the store has caught up, it counts as running. */
+  /**
+   * Whether the servers need time to settle. A lease does not say what its operation has done, so the operation counts
+   * as running until the store has caught up.
+   */
   async #needsSettling(topologyId: string): Promise<boolean> {
     const { store, log, refresh } = this.options;
     await refresh(topologyId).catch(debugOnError(log, 'list after an operation'));

@@ -122,9 +122,9 @@ export const pollIntervalMs = (intervalMs: number, nodeCount: number): number =>
   (intervalMs * Math.min(Math.max(nodeCount, 50), 100)) / 50;
 
 /**
- * Reuses parts of the previous answer: the time since when a node has been unreachable, what it said last, and its view of the cluster as
- * the same object if unchanged. Comparing or sending the answers of 100 nodes then does not require going through 100
- * views of 100 nodes each.
+ * Reuses parts of the previous answer: the time since when a node has been unreachable, its last reply, and its view of
+ * the cluster as the same object if unchanged. Comparing or sending the answers of 100 nodes then does not require
+ * going through 100 views of 100 nodes each.
  */
 export function mergeWithPreviousAnswer(answer: NodeAnswer, previous: NodeAnswer): NodeAnswer {
   if (answer.kind === 'unreachable') {

@@ -21,8 +21,8 @@ const hasUnspecifiedClients = (spec: Spec): boolean =>
   spec.shape !== 'replication' && spec.clients === undefined;
 
 /**
- * The spec of a new topology, for clients on the host if it leaves that open and {@link needsHostClients}.
- * @param nodeAddress of a first attempt at the topology
+ * The spec of a new topology, with clients on the host if the spec does not specify them and {@link needsHostClients}.
+ * @param nodeAddress the address of a node from a first attempt at the topology
  * @returns the same object if nothing changes
  * @throws Failure
  */
@@ -37,7 +37,7 @@ export async function withReachableClients(
 
 /**
  * Whether programs here reach published ports at 127.0.0.1, but no containers.
- * @param nodeAddress a running server, which tells for sure
+ * @param nodeAddress the address of a running server, which gives a certain result
  * @throws Failure
  */
 export async function needsHostClients(
@@ -71,7 +71,7 @@ export async function reachesContainers(monitor: EngineMonitor, topologyId: stri
   return address !== undefined && acceptsConnection(address);
 }
 
-/** Nothing is sent. */
+/** Whether a TCP connection to the address succeeds. No data is sent. */
 async function acceptsConnection({ host, port }: ServerAddress): Promise<boolean> {
   if (!isInLocalNetwork(host)) return false;
   const socket = await dialTcp(host, port).catch(() => undefined);

@@ -31,7 +31,7 @@ export interface TopologyReader {
    * @throws Failure
    */
   query(topologyId: string, options?: { relist?: boolean; retry?: boolean }): Promise<TopologySnapshot>;
-  /** Keeps a topology polled on behalf of `who`, until it is called with undefined. */
+  /** Keeps a topology polled on behalf of a viewer, until it is called with undefined. */
   setViewing(viewer: string, topologyId: string | undefined): void;
 }
 
@@ -93,7 +93,9 @@ export interface TopologySource
   extends Pick<ServerAccess, 'log' | 'relist' | 'queryNodes' | 'targetTo' | 'connectionTo'> {
   readonly store: Store;
   readonly now: () => number;
-  /** Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. Only that is polled. */
+  /**
+   * Sets what a viewer is viewing: a topology's id, `all`, or undefined for nothing. Only viewed topologies are polled.
+   */
   setViewing(viewer: string, subject: string | undefined): void;
   onViewersChange(listener: () => void): () => void;
   isViewed(topologyId: string): boolean;
@@ -110,15 +112,15 @@ export interface Diagnoser {
   findingsOf(topologyId: string): readonly Finding[];
   /** One line on what the last evaluation could not check; undefined if it had all it needs. */
   describeUnchecked(topologyId: string): Text | undefined;
-  /** Whether it could fail over, as of the last evaluation. */
+  /** Whether a topology could fail over, as of the last evaluation. */
   failoverConditionsOf(topologyId: string): readonly FailoverCondition[];
   /** The topology with the evidence behind its findings, which repairs are planned from. */
   examinedTopology(topologyId: string): TopologySnapshot | undefined;
   /** Gathers evidence and evaluates it now, whether or not the topology is being viewed. */
   examine(topologyId: string): Promise<readonly Finding[]>;
   /**
-   * Finds all problems of a topology that nobody has been watching. Takes more samples while one cannot tell whether
-   * something will pass.
+   * Finds all problems of a topology that nobody has been watching. Takes more samples while it is unclear whether a
+   * symptom is transient.
    * @param options `evenIfHidden` is for the checks of an exercise that hides its findings
    * @throws Failure, Cancelled
    */
@@ -127,7 +129,10 @@ export interface Diagnoser {
     signal?: AbortSignal,
     options?: { readonly evenIfHidden?: boolean },
   ): Promise<Examination | undefined>;
-  /** Tries what a client on this machine would. @returns the verdict, given the topology with its evidence */
+  /**
+   * Connects as a client on this machine would.
+   * @returns a function that gives the verdict, given the topology with its evidence
+   */
   probeAsClient(topologyId: string): Promise<(examined: TopologySnapshot) => ClientAccess | undefined>;
   dispose(): void;
 }

@@ -19,7 +19,7 @@ const routeProofsOf = memoizeByObject((_: Engine) => new RouteProofs());
  */
 const MAX_CONCURRENT_TUNNELS = 6;
 
-/** By machine, so that one that hangs does not hold up the others. */
+/** One limit per machine, so that a machine that hangs does not hold up the others. */
 const tunnelLimits = memoizeByObject((_: Engine) => new Map<string | undefined, LimitFunction>());
 
 /** The parts of a node needed to reach its server. */

@@ -202,12 +202,12 @@ export class Store {
     this.#changes.emit({ kind: 'list' });
   }
 
-  /** Tells the live count what a master wrote before it was polled. The next poll shows it. */
+  /** Adds what a master wrote before it was polled to the live count. The next poll shows it. */
   countWrites(id: string, counted: CountedWrites): void {
     this.#lossWatches.get(id)?.setBacklogCount(counted);
   }
 
-  /** What has been written so far is not to count in any loss. */
+  /** Excludes the writes so far from any later loss. */
   forgetWrites(id: string): void {
     this.#lossWatches.delete(id);
   }

@@ -1,12 +1,14 @@
-/** Runs a task one turn at a time. All who ask before a turn begins share it, so nobody waits for more than two. */
+/**
+ * Runs a task, one run at a time. All who ask before a run begins share that run, so nobody waits for more than two.
+ */
 export class CoalescingQueue {
-  /** The latest turn that was asked for. */
+  /** The latest run that was requested. */
   latestRun: Promise<void> = Promise.resolve();
   #isQueued = false;
 
   constructor(private readonly task: () => Promise<void>) {}
 
-  /** Settles as the first turn does that begins after this call. */
+  /** Settles with the result of the first run that begins after this call. */
   enqueue(): Promise<void> {
     const begin = (): Promise<void> => {
       this.#isQueued = false;

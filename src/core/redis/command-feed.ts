@@ -7,7 +7,7 @@ import type { ServerTarget } from './dial';
 import { openClient } from './open-client';
 import { ConnectionLost, ServerError, withReplyTimeout } from './reply';
 
-/** What arrives on a connection that has sent MONITOR, and may also send CLIENT LIST. */
+/** An event on a connection that has sent MONITOR, and may also send CLIENT LIST. */
 export type MonitorEvent =
   | { readonly kind: 'command'; readonly command: SentCommand }
   | { readonly kind: 'clients'; readonly clients: readonly ListedClient[] }
@@ -101,7 +101,10 @@ function parseCommand(line: Buffer, isClipped: boolean): SentCommand | undefined
 }
 
 export interface CommandFeedListener {
-  /** @param command with its time by our clock @param rawCommand the start of its line, which must not be kept */
+  /**
+   * @param command the command, with its time by our clock
+   * @param rawCommand the start of its line, which must not be kept
+   */
   onCommand(command: MonitoredCommand, rawCommand: SentCommand): void;
   /** The server's clients: before the first command, and after each {@link CommandFeed.listClients}. */
   onClients(clients: readonly ListedClient[]): void;

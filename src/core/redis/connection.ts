@@ -22,7 +22,10 @@ import { hasServerOnlyCertificate, tlsErrorMessage } from './tls';
 const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>
   name === 'SENTINEL' && action === 'SET' && rest.includes('auth-pass');
 
-/** A server runs a short pipeline in one go, so these clients can subscribe again only after it. */
+/**
+ * Disconnects subscribers that have not logged in. A server runs a short pipeline in one go, so they can subscribe
+ * again only after it.
+ */
 const KILL_ANONYMOUS_SUBSCRIBERS = ['CLIENT', 'KILL', 'TYPE', 'pubsub', 'USER', 'default'];
 
 /**
@@ -63,7 +66,7 @@ export class NodeConnection {
     return this.#remoteAddress;
   }
 
-  /** The port from which it was made. */
+  /** The local port of the current or most recent connection. */
   get localPort(): number | undefined {
     return this.#localPort;
   }

@@ -23,17 +23,17 @@ export class ConsoleConnection {
     return this.#database;
   }
 
-  /** What redis-cli adds to its prompt. */
+  /** The suffix that redis-cli adds to its prompt. */
   get promptSuffix(): string {
     return `${this.#database === 0 ? '' : `[${this.#database}]`}${this.#queued ? '(TX)' : ''}`;
   }
 
-  /** The mode, and what else sets this connection apart from a new one. */
+  /** The prompt suffix, and whatever else sets this connection apart from a new one. */
   get state(): string {
     return `${this.promptSuffix}${this.#isWatching && !this.#queued ? '(WATCH)' : ''}${this.#loginCommand ? '(AUTH)' : ''}`;
   }
 
-  /** The commands that take effect if these words are sent: in a transaction, none until EXEC, and then all. */
+  /** The commands that take effect if this command is sent: in a transaction, none until EXEC, and then all. */
   executedBy(args: readonly string[]): readonly (readonly string[])[] {
     if (!this.#queued) return [args];
     return isCommand(args, 'EXEC') ? this.#queued : [];
@@ -111,7 +111,7 @@ export class ConsoleConnection {
   }
 
   /**
-   * Sends a command, and passes on its replies until `take` returns true. The connection is closed afterwards.
+   * Sends a command, and passes on its replies until `onReply` returns true. The connection is closed afterwards.
    * @throws ConnectionLost, NotRedis, Cancelled
    */
   async listen(

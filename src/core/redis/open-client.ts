@@ -75,14 +75,13 @@ export async function openClient(target: ServerTarget, timeoutMs: number): Promi
   try {
     return await proofs.runSearch(target.key, () => connectByProvingRoute(attempt, proofs, unprovenRoutes));
   } catch (error) {
-    // This server itself is not trusted, and it is not a different one. Until that changes, one route is enough to
-    // tell.
+    // The routes lead to the right server, but it is not trusted. Until that changes, one route is enough to tell.
     if (isTlsTrustError(error)) for (const route of untrustedRoutes) proofs.markProven(route.key);
     throw error;
   }
 }
 
-/** What is needed to enter a server. */
+/** The state of one attempt to connect to a server. */
 interface ConnectAttempt {
   readonly target: ServerTarget;
   readonly identity: TlsIdentity | undefined;
@@ -280,7 +279,10 @@ async function checkProtocol(redis: Redis, timeoutMs: number): Promise<boolean> 
   }
 }
 
-/** The second is from a server before Redis 6.0, whose AUTH takes no user name. */
+/**
+ * The replies to AUTH with an unknown user. The second is from a server before Redis 6.0, whose AUTH takes no user
+ * name.
+ */
 const UNKNOWN_USER_PATTERN = /^(WRONGPASS|ERR wrong number of arguments)/;
 
 async function logIn(redis: Redis, target: ServerTarget, timeoutMs: number): Promise<void> {

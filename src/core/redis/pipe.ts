@@ -7,7 +7,7 @@ const [LINE_FEED, MINUS] = Buffer.from('\n-');
 
 /**
  * Writes encoded commands to a client's stream and reads their replies, which the client does not get to see.
- * @param commands in pieces, each of which is asked for when the one before has left
+ * @param commands in chunks, each of which is requested when the one before has been written
  * @param count the number of commands, each of which must have a reply of one line
  * @returns the error replies
  * @throws ConnectionLost; what `commands` throws. The stream may then end within a command, and cannot be used again

@@ -8,8 +8,8 @@ import { RouteProofs, readFirstReply } from './route-proofs';
 import { startTls } from './tls';
 
 /**
- * Whether a server replies at a place. A connection proves nothing: a forwarder accepts it before it has one of its own.
- * The port may be somebody else's, so no login is sent, and an error counts as a reply.
+ * Whether a server replies at an address. A connection proves nothing: a forwarder accepts it before it has one of its
+ * own. The port may be somebody else's, so no login is sent, and an error counts as a reply.
  * @throws Failure if the certificates for TLS are not available
  */
 export async function repliesAt(target: ServerTarget, { host, port }: ServerAddress): Promise<boolean> {
@@ -27,7 +27,7 @@ export async function repliesAt(target: ServerTarget, { host, port }: ServerAddr
   }
 }
 
-/** @returns undefined if a place is proven to lead to this very server; otherwise the cause, which may be empty */
+/** @returns undefined if the address is proven to lead to this very server; otherwise the cause, which may be empty */
 export async function explainUnprovenAddress(
   { address: _, ...target }: ServerTarget,
   address: ServerAddress,

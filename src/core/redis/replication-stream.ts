@@ -10,7 +10,7 @@ import { ProtocolError, parseInteger, RespTokenizer } from './tokenizer';
 /** @param offset the replication offset of the command's last byte */
 export type OnCommand = (command: CommandArgs, offset: number) => void;
 
-/** Values are not needed, so longer words are truncated. Keys are hardly ever this long. */
+/** Values are not needed, so longer arguments are truncated. Keys are hardly ever this long. */
 const MAX_ARG_BYTES = 4096;
 
 const READ_TIMEOUT_MS = 120_000;

@@ -91,7 +91,7 @@ export async function leadsToSameServer(
   listClients: () => Promise<string>,
 ): Promise<boolean> {
   const paddingBytes = randomInt(300, 1300);
-  // It does not accept unknown clients: either a server in protected mode, or not a server at all.
+  // The other side does not accept unknown clients: it is a server in protected mode, or not a server at all.
   if ((await readFirstReply(stream, `PING\r\n${' '.repeat(paddingBytes)}`)) === undefined) return false;
   return new RegExp(`^.* qbuf=${paddingBytes} .* cmd=ping( |$)`, 'm').test(await listClients());
 }

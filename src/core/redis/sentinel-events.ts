@@ -17,7 +17,7 @@ interface SentinelHandlers {
 /** All events start with a sign; the sentinels' own hello messages do not. */
 const EVENT_PATTERNS = ['+*', '-*'];
 
-/** Detects connections that broke without notice. ms */
+/** Pings detect connections that broke without notice. In ms. */
 const PING_INTERVAL_MS = 5000;
 
 /**
@@ -79,8 +79,8 @@ export interface SentinelHello extends ServerAddress {
 }
 
 /**
- * The sentinels that monitor a data node. It does not list them, but they greet each other through it.
- * @returns undefined if there may be some that cannot be heard
+ * The sentinels that monitor a data node. The node does not list them, but they publish hello messages through it.
+ * @returns undefined if there may be sentinels whose messages cannot be received
  * @throws as openClient
  */
 export async function collectSentinelHellos(target: ServerTarget): Promise<SentinelHello[] | undefined> {

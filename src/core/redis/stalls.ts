@@ -7,10 +7,12 @@ import { isReplyTimeout, NoReply, withReplyTimeout } from './reply';
 /** With its default settings, the C library waits 10 s for each of up to three DNS servers. */
 export const DNS_LOOKUP_TIMEOUT_MS = 30_000;
 
-/** Shorter limits are those of steps during which writes are paused. They leave no time for finding out. */
+/**
+ * Shorter time limits belong to steps during which writes are paused. They leave no time to check for a name lookup.
+ */
 const MIN_TIMEOUT_MS = 1500;
 
-/** How long it stays ruled out that a silent server is waiting for a lookup. */
+/** How long after a negative check a silent server is assumed not to be waiting for a lookup, ms. */
 const RULED_OUT_DURATION_MS = 15_000;
 
 /**
@@ -24,17 +26,17 @@ export class LookupStalls {
   #pendingCheck: Promise<boolean> | undefined;
 
   constructor({ isWaitingForDns, isSentinel }: ServerTarget) {
-    // Waiting does not help with a sentinel (stalls.ts).
+    // Waiting does not help with a sentinel (see SentinelStalls).
     this.#isWaitingForDns = isSentinel ? undefined : isWaitingForDns;
   }
 
-  /** Takes note of a data node's latest answer. */
+  /** Records a data node's latest answer. */
   observe(facts: MasterFacts | ReplicaFacts): void {
     if (facts.role === 'master' || isIpAddress(facts.masterHost)) this.#likelihood = 'none';
     else this.#likelihood = facts.link === 'down' ? 'expected' : 'possible';
   }
 
-  /** Whether a server that has been silent for this long deserves {@link DNS_LOOKUP_TIMEOUT_MS} more. */
+  /** Whether a server that has been silent for this long should get {@link DNS_LOOKUP_TIMEOUT_MS} more. */
   async isStalledByLookup(timeoutMs: number): Promise<boolean> {
     if (this.#likelihood === 'expected') return true;
     if (this.#likelihood === 'none') {
@@ -55,7 +57,7 @@ export class LookupStalls {
     return this.#pendingCheck;
   }
 
-  /** No lookup explains the server's silence. */
+  /** Records that no lookup explains the server's silence. */
   ruleOut(): void {
     if (this.#likelihood === 'expected') this.#likelihood = 'possible';
     this.#ruledOutAt = performance.now();
@@ -65,7 +67,7 @@ export class LookupStalls {
 /** Between two lookups, a sentinel replies at once. ms */
 const STALLED_REPLY_TIMEOUT_MS = 200;
 
-/** How long a lookup that was seen explains a silence, and after how long we look for the next one. ms */
+/** How long an observed lookup explains a silence, and after how long we check for the next one, ms. */
 const MAX_LOOKUP_AGE_MS = 20_000;
 
 const RECHECK_INTERVAL_MS = 5000;
@@ -79,27 +81,30 @@ export class SentinelStalls {
   #lookupSeenAt = Number.NEGATIVE_INFINITY;
   #isInTilt = false;
   #pendingCheck: Promise<void> | undefined;
-  /** How many questions that we stopped waiting for are still unanswered. */
+  /** How many queries that we stopped waiting for are still unanswered. */
   #overdueQueries = 0;
 
   constructor({ isWaitingForDns, isSentinel }: ServerTarget) {
     this.#isWaitingForDns = isSentinel ? isWaitingForDns : undefined;
   }
 
-  /** Whether it was recently found waiting for a DNS server. */
+  /** Whether the sentinel was recently found waiting for a DNS server. */
   get isStalling(): boolean {
     return performance.now() - this.#lookupSeenAt < MAX_LOOKUP_AGE_MS;
   }
 
-  /** Takes note of its latest answer. One that is in TILT mode has been blocked, so its next silence is examined early. */
+  /**
+   * Records the sentinel's latest answer. A sentinel in TILT mode has been blocked, so its next silence is examined
+   * early.
+   */
   observe(isInTilt: boolean): void {
     this.#isInTilt = isInTilt;
   }
 
   /**
-   * Asks a question, and gives up early if lookups explain the silence.
+   * Runs a query, and gives up early if lookups explain the silence.
    * @param query must only read, since it goes on afterwards
-   * @throws NoReply; what `ask` throws
+   * @throws NoReply; what `query` throws
    */
   async runUnlessStalled<T>(query: () => Promise<T>): Promise<T> {
     if (!this.#isWaitingForDns) return query();
@@ -129,6 +134,6 @@ export class SentinelStalls {
 
 const timesOut = (reply: Promise<unknown>): Promise<boolean> => reply.then(() => false, isReplyTimeout);
 
-/** Never settles if the question times out, since that silence still has to be explained. */
+/** Never settles if the query times out, since that silence still has to be explained. */
 const waitForReply = async (pendingReply: Promise<unknown>): Promise<void> =>
   (await timesOut(pendingReply)) ? new Promise(() => {}) : undefined;

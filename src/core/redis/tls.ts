@@ -36,7 +36,7 @@ export interface ClientCertificate {
 /**
  * Starts TLS over an open stream. If the stream breaks later, the returned one fails with the same cause.
  * @param timeoutMs how long the handshake may take, ms
- * @throws Untrusted if it is not the expected server or rejects our certificate; Error if it did not answer
+ * @throws TlsTrustError if it is not the expected server or rejects our certificate; Error if it did not answer
  */
 export function startTls(stream: Duplex, identity: TlsIdentity, timeoutMs: number): Promise<Duplex> {
   return new Promise((resolve, reject) => {
@@ -81,7 +81,7 @@ function nameCheckOptions({ name, hosts }: TlsIdentity): ConnectionOptions {
   };
 }
 
-/** @throws Untrusted if a certificate or key cannot be read; the stream is then closed */
+/** @throws TlsTrustError if a certificate or key cannot be read; the stream is then closed */
 function secureContextFor(
   { authority, clientCertificate, hosts }: TlsIdentity,
   stream: Duplex,

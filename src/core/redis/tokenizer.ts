@@ -30,10 +30,10 @@ export abstract class RespTokenizer {
     return this.#position;
   }
 
-  /** @param end where its line break begins */
+  /** @param end where the line break begins */
   protected abstract onLine(bytes: Buffer, start: number, end: number): void;
 
-  /** @param content its beginning, if that was asked for */
+  /** @param content the beginning of the bulk string, if `expectBulk` asked for it */
   protected abstract onBulk(content: string | undefined): void;
 
   protected expectBulk(length: number, keep: boolean, maxBytes = MAX_BULK_BYTES): void {
@@ -96,7 +96,10 @@ const MAX_CACHED_BYTES = 12;
 
 const stringCache: string[] = new Array(1024).fill('');
 
-/** Most short words come again and again. A new string costs more than comparing them, and so does each lookup with it. */
+/**
+ * Decodes bytes, and caches short strings, most of which recur. A new string costs more than comparing bytes, and so
+ * does each lookup with it.
+ */
 function decode(bytes: Buffer, start: number, end: number): string {
   if (end - start > MAX_CACHED_BYTES) return bytes.toString('latin1', start, end);
   let hash = 0;

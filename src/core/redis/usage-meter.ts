@@ -13,7 +13,7 @@ export type SendCommands = (
   commands: readonly (readonly string[])[],
 ) => Promise<(RedisReply | ServerError)[]>;
 
-/** What a server has replied in one round of polling. */
+/** A server's replies in one round of polling. */
 interface PollReplies {
   /** ms */
   readonly at: number;
@@ -24,7 +24,7 @@ interface PollReplies {
   readonly cluster?: ClusterView | undefined;
 }
 
-/** What was learned from CLIENT LIST. */
+/** The facts taken from CLIENT LIST. */
 interface ClientListSummary {
   readonly internalClients: number;
   readonly sentinels: number;
@@ -35,7 +35,10 @@ interface ClientListSummary {
 /** Connections are listed when they have changed, and otherwise this often. ms */
 const RELIST_INTERVAL_MS = 30_000;
 
-/** A list takes about 350 bytes per connection. Longer ones are requested only every {@link RELIST_INTERVAL_MS}, or never. */
+/**
+ * A list takes about 350 bytes per connection. Longer ones are requested only every {@link RELIST_INTERVAL_MS}, or
+ * never.
+ */
 const MAX_CONNECTIONS = { listedOnChange: 100, listedAtAll: 1000 };
 
 /** Polling, sentinels and replicas stay below this many commands per second. */
@@ -141,7 +144,10 @@ export class UsageMeter {
     }
   }
 
-  /** Commands that wait for data mostly find none, and what they took from a replaced master is still on the new one. */
+  /**
+   * Counts the write commands. Blocking commands are left out: they mostly find no data, and what they took from a
+   * replaced master is still on the new one.
+   */
   #countWrites(calls: ReadonlyMap<string, number>): number | undefined {
     let sum = 0;
     for (const [name, count] of calls) {
@@ -160,7 +166,10 @@ export class UsageMeter {
 /** The command is renamed or denied. Asking again would fill the server's ACL LOG. */
 const isDenied = ({ code }: ServerError): boolean => code === 'NOPERM' || code === 'ERR';
 
-/** Any other node would redirect us, and count that among the errors that its clients get. */
+/**
+ * Whether this node may hold the sender's key. Any other node would redirect us, and count that among the errors that
+ * its clients get.
+ */
 function mayHoldSenderKey({ info, server, cluster }: PollReplies): boolean {
   if (server.keys === 0 || info.get('role') !== 'master') return false;
   if (!cluster) return true;

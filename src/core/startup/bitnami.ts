@@ -123,12 +123,15 @@ export class BitnamiVariables {
     return isYes(textOf(this.environment.get('ALLOW_EMPTY_PASSWORD') ?? []));
   }
 
-  /** Empty if it is not set. @param name without the prefix */
+  /**
+   * The value of a variable; empty if it is not set.
+   * @param name without the prefix
+   */
   value(name: string): string {
     return textOf(this.environment.get(bitnamiVariableName(this.image, name)) ?? []);
   }
 
-  /** What the scripts take for a variable: the content of the file that `NAME_FILE` names, if there is one. */
+  /** The value that the scripts use for a variable: the content of the file that `NAME_FILE` names, if there is one. */
   tracedValue(name: string): TracedText {
     const path = this.value(`${name}_FILE`);
     if (path === '') return this.environment.get(bitnamiVariableName(this.image, name)) ?? [];

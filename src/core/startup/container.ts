@@ -1,4 +1,4 @@
-/** What the reader is told about a container, whether it exists or is only defined. */
+/** The description of a container that `readStart` works from, whether the container exists or is only defined. */
 import type { FileContent } from './content';
 import type { KnownImage } from './images';
 import { type TracedText, untraced, type Word } from './traced';
@@ -19,10 +19,13 @@ export interface ContainerDefinition {
   readonly image: KnownImage | undefined;
   /** Whether it has run before, so that its files are as that run has left them. */
   readonly isRestart: boolean;
-  /** What its running sentinel calls its master. That tells the default of its image, which depends on the version. */
+  /** The master name that its running sentinel uses. It reveals the image's default, which depends on the version. */
   readonly masterName?: string | undefined;
   readonly file: (path: string) => FileState;
-  /** What is at a path, as far as that is known without fetching it. An engine would send a folder with all its files. */
+  /**
+   * The kind of entry at a path, as far as that is known without fetching it. An engine would send a folder with all
+   * its files.
+   */
   readonly kindOf: (path: string) => FileState['kind'];
   /** The innermost mount that contains a path. */
   readonly mountAt: (path: string) => { readonly target: string; readonly isReadOnly: boolean } | undefined;
@@ -60,7 +63,7 @@ export interface ContainerAlias {
   readonly alias: string;
 }
 
-/** What a server is configured by when its container starts. Contains secrets. */
+/** The sources of a server's configuration when its container starts. Contains secrets. */
 export interface ConfigSource {
   /** Its Compose service. */
   readonly service: string | undefined;

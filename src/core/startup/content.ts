@@ -40,7 +40,7 @@ export const contentChars = (content: FileContent): TracedText => content.flatMa
 export const contentLength = (content: FileContent): number =>
   content.reduce((sum, { text }) => sum + text.length, 0);
 
-/** What is appended continues a last line that has no line break. */
+/** Appends content. The appended part continues a last line that has no line break. */
 export function appendContent(before: FileContent, after: FileContent): FileContent {
   const last = before.at(-1);
   const first = after[0];
@@ -53,7 +53,7 @@ const MAX_CACHED_CHARS = 2_000_000;
 
 const MAX_CACHED_FILES = 64;
 
-/** The one that was used last is first. */
+/** The most recently used file is first. */
 let cache: { readonly file: string; readonly text: string; readonly content: FileContent }[] = [];
 
 export function cachedFileContent(file: string, text: string): FileContent {

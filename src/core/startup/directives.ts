@@ -119,7 +119,7 @@ export function directivesOfFile(content: FileContent, budget: StepBudget): Trac
 /** Since Redis 7, these may be given as one argument with spaces. */
 const MULTI_VALUE_DIRECTIVES = /^(?:replicaof|slaveof|bind|client-output-buffer-limit)$/i;
 
-/** With these, the server does something else than start. */
+/** With these options, the server does something other than start. */
 const NON_START_OPTIONS = /^--(?:version|help|test-memory|check-system)$/;
 
 /**

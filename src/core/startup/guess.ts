@@ -49,7 +49,7 @@ export function guessFromCommand(container: ContainerDefinition): ServerGuess | 
   );
 }
 
-/** What may stand before a program at the beginning of a command. */
+/** The text that may precede a program at the beginning of a command. */
 const COMMAND_PREFIX_PATTERN =
   /(?:^|[;&)]|\b(?:then|else)\s)\s*(?:exec\s+)?(?:\S+\.sh\s+|(?:gosu|su-exec)\s+\S+\s+)?[^\s#]*$/;
 

@@ -2,7 +2,7 @@
 
 export type ServerProduct = 'redis' | 'valkey';
 
-/** What an image does by itself. */
+/** The entry point, command, environment and folder that an image has by default. */
 export interface ImageDefaults {
   readonly entrypoint: readonly string[];
   readonly cmd: readonly string[];
@@ -50,7 +50,7 @@ export const isExportedScript = (script: string): boolean =>
     script,
   );
 
-/** Their folder has changed from version to version, and the root has links to them. */
+/** Matches Bitnami's scripts. Their folder has changed from version to version, and the root has links to them. */
 export const BITNAMI_SCRIPT = /^(?:\/opt\/bitnami\/.*)?\/(entrypoint|run)\.sh$/;
 
 export const STACK_COMMAND = '/entrypoint.sh';
@@ -119,7 +119,7 @@ export const bitnamiVariableName = ({ product }: Pick<BitnamiImage, 'product'>, 
 
 export const BITNAMI_DEFAULTS = { masterPort: '6379', quorum: '2' } as const;
 
-/** What Bitnami's sentinels call their master by default. */
+/** The master name that Bitnami's sentinels use by default. */
 export const defaultMasterName = (product: ServerProduct): string =>
   product === 'redis' ? 'mymaster' : 'myprimary';
 
@@ -164,7 +164,7 @@ const PACKAGE_FOLDERS = /^\/(?:etc|var|var\/(?:lib|log))\/(?:redis|valkey)(?:\/|
 
 const SYSTEM_FOLDERS = /^\/(?:etc|lib\w*|opt|proc|run|sys|usr|var)\//;
 
-/** What is at a path in one of these images itself, as opposed to an image that is built on it. */
+/** The kind of entry at a path in one of these images itself, as opposed to an image that is built on it. */
 export function stockImageEntryKind(image: KnownImage, path: string): 'absent' | 'folder' | 'unseen' {
   if (STANDARD_FOLDERS.test(path) || path === image.defaults.workingDir) return 'folder';
   if (EMPTY_FOLDERS.test(path)) return 'absent';

@@ -1,4 +1,4 @@
-/** What an existing container would start, by the files that it has now. */
+/** Works out what an existing container would start, from the files that it has now. */
 import { posix } from 'node:path';
 import type { inspectContainer } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
@@ -25,7 +25,7 @@ export class RestartReader {
   readonly container: ContainerDefinition;
   readonly #requests = new Map<string, Promise<string | undefined>>();
   readonly #texts = new Map<string, string | undefined>();
-  /** The first file for which the reader has asked in vain. */
+  /** The first file that `readStart` asked for and that has not been fetched yet. */
   #missingPath: string | undefined;
 
   constructor(
@@ -73,7 +73,10 @@ export class RestartReader {
     });
   };
 
-  /** Undefined unless it is certain. @throws Failure, Cancelled */
+  /**
+   * The server that the container would start; undefined unless that is certain.
+   * @throws Failure, Cancelled
+   */
   async readServer(): Promise<KnownServer | undefined> {
     const container = { ...this.container, command: await this.#command() };
     for (let fileCount = 0; fileCount <= MAX_FILES; fileCount++) {
@@ -85,7 +88,9 @@ export class RestartReader {
     return undefined;
   }
 
-  /** Without what we put before a server ourselves, which leaves its settings as they are. */
+  /**
+   * The container's command, without the wrapper that we put before a server, which leaves its settings as they are.
+   */
   async #command(): Promise<ContainerDefinition['command']> {
     const { command } = this.container;
     const serverIndex = command.findIndex(({ value }) => isServerProgram(containerBaseName(value)));
@@ -99,7 +104,10 @@ export class RestartReader {
       : command;
   }
 
-  /** The server that its command names, or else the last script in that. @throws Failure, Cancelled */
+  /**
+   * The server that the container's command names, or else the one in the last script that it names.
+   * @throws Failure, Cancelled
+   */
   async guessServer(): Promise<ServerGuess | undefined> {
     const { container } = this;
     const fromCommand = guessFromCommand(container);

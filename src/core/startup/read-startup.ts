@@ -27,8 +27,8 @@ import { plainWord } from './traced';
 import { isKnownWord } from './unknown-text';
 
 /**
- * How a container's server was started, according to its command, environment, and configuration file. Where a script is
- * not followed, these are only hints for connecting, and `follows` and `persistence` are undefined.
+ * How a container's server was started, according to its command, environment, and configuration file. Where a script
+ * is not followed, these are only hints for connecting, and `replicaOf` and `persistence` are undefined.
  */
 export interface Startup {
   /** Whether its command starts a server, rather than something merely related to one. */
@@ -60,7 +60,7 @@ export interface Startup {
   readonly monitors: readonly MonitoredMaster[];
   /** The master that it certainly replicates when it starts. */
   readonly follows: ServerConfiguration['follows'];
-  /** The same, or else the master that a script which is not followed seems to give it. */
+  /** Like `replicaOf`, or else the master that a script which is not followed seems to give it. */
   readonly likelyReplicaOf: ServerConfiguration['follows'];
   /** Whether a script may write its configuration file, or choose its arguments, at a start. */
   readonly isScripted: boolean;
@@ -86,7 +86,7 @@ const PORT_VARIABLES = ['PORT_NUMBER', 'SENTINEL_PORT_NUMBER', 'PORT'];
 
 const PASSWORD_VARIABLES = ['PASSWORD', 'SENTINEL_PASSWORD'];
 
-/** By then a server listens, even on a busy machine. ms */
+/** How long after its container's start a server is listening, even on a busy machine, ms. */
 const STARTUP_GRACE_MS = 10_000;
 
 export const DEFAULT_SENTINEL_PORT = 26_379;
@@ -218,7 +218,7 @@ const setsSentinelId = ({ directives, file }: KnownServer): boolean =>
       !id.chars[0]?.spans.some((span) => span.file === file?.path),
   );
 
-/** A value that is unknown is left empty. */
+/** A server's directives as configuration lines. A value that is unknown is left empty. */
 const toConfigText = ({ directives }: KnownServer): string =>
   directives
     .map(({ words }) => words.map((word) => configString(isKnownWord(word) ? word.value : '')).join(' '))

@@ -8,7 +8,7 @@ export type ServerCommand = readonly Word[];
 export const isSentinelCommand = (command: ServerCommand): boolean =>
   command[0]?.value.endsWith('sentinel') === true || command.some(({ value }) => value === '--sentinel');
 
-/** Its configuration file, as it is written. */
+/** The configuration file argument of a server's command, as it is written. */
 export const configFileArgOf = ([, first]: ServerCommand): Word | undefined =>
   first?.value.startsWith('-') ? undefined : first;
 

@@ -125,10 +125,10 @@ export function splitTracedLines(chars: TracedText): TracedText[] {
 /** Without the marks of empty values, so that positions in it are those in its text. */
 export const withoutEmptyMarks = (chars: TracedText): TracedText => chars.filter(({ char }) => char !== '');
 
-/** Where the lines of the last file begin. A file may have thousands of problems, each with a place. */
+/** Caches where the lines of the last file begin. A file may have thousands of problems, each with a position. */
 let lineStartCache = { written: '', starts: [0] };
 
-/** A place as people name it. Lines and columns count from 1. */
+/** A position in a file as people name it. Lines and columns count from 1. */
 export interface FilePosition {
   readonly file: string;
   readonly line: number;

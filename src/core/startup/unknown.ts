@@ -1,4 +1,6 @@
-/** How the reader gives up. Whatever it does not follow exactly makes the whole start unknown. */
+/**
+ * The errors with which `readStart` gives up. Anything that it does not follow exactly makes the whole start unknown.
+ */
 import { type Text, text } from '../model/text';
 import type { SourceSpan } from './traced';
 

@@ -156,7 +156,7 @@ const EVENT_GUARDS = {
   nodes: listOf(isString),
 };
 
-/** Whether a value read from storage or a message is a timeline entry. */
+/** Whether a value read from storage or a message is an activity entry. */
 export const isActivityEntry = objectWith<ActivityEntry>({
   ...EVENT_GUARDS,
   at: isNumber,
@@ -169,7 +169,7 @@ export const isActivityEntry = objectWith<ActivityEntry>({
   steps: optional(listOf(objectWith({ ...EVENT_GUARDS, offsetMs: isNumber }))),
 });
 
-/** Whether a value read from an engine is a kept entry. */
+/** Whether a value read from an engine is a shared activity entry. */
 export const isSharedEntry = objectWith<SharedEntry>({
   entry: isActivityEntry,
   revision: isNumber,
@@ -177,7 +177,7 @@ export const isSharedEntry = objectWith<SharedEntry>({
   observed: listOf((one) => Array.isArray(one) && isString(one[0]) && isNumber(one[1])),
 });
 
-/** An entry of which nothing else is known, as the workspace stores it. */
+/** Wraps an entry of which nothing else is known, as the workspace stores it. */
 export const toSharedEntry = (entry: ActivityEntry): SharedEntry => ({
   entry,
   revision: lossRevision(entry),

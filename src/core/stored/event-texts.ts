@@ -1,8 +1,9 @@
 import { type Text, type TextArg, text } from '../model/text';
 
 /**
- * What is observed of a topology, by the id under which it is stored. Reword freely: stored events show today's words. An
- * id and the meaning of its arguments never change, so other arguments need a new id.
+ * The texts of the events that are observed of a topology, by the id under which each is stored. Reword freely: stored
+ * events show the current wording. An id and the meaning of its arguments never change, so other arguments need a new
+ * id.
  */
 const EVENT_TEXTS = {
   // Containers
@@ -223,10 +224,10 @@ export const storedEventText = (id: EventId, ...args: TextArg[]): Text => ({ ...
 
 const EVENT_ID_BY_KEY = new Map(Object.entries(EVENT_TEXTS).map(([id, { key }]) => [key, id as EventId]));
 
-/** Undefined unless these are today's words for an event. */
+/** The id of the event that has this text; undefined unless it is the current wording of one. */
 export const eventIdOf = ({ key }: Text): EventId | undefined => EVENT_ID_BY_KEY.get(key);
 
-/** Releases up to 1.8 stored no ids. These are words that they had for the events that views tell apart. */
+/** Releases up to 1.8 stored no ids. These are their wordings of the events that views tell apart. */
 const LEGACY_WORDINGS: Readonly<Partial<Record<EventId, readonly string[]>>> = {
   mastersAgree: ['a majority of the masters agree that {0} is down'],
   sentinelsAgree: [
@@ -241,6 +242,6 @@ const LEGACY_WORDINGS: Readonly<Partial<Record<EventId, readonly string[]>>> = {
   masterSaved: ['the new master is adopted into the configuration'],
 };
 
-/** Whether a text, which may have been stored, tells one of these events. */
+/** Whether a text, which may have been stored, describes one of these events. */
 export const isEventText = ({ key }: Text, ids: readonly EventId[]): boolean =>
   ids.some((id) => EVENT_TEXTS[id].key === key || LEGACY_WORDINGS[id]?.includes(key));

@@ -34,7 +34,7 @@ const isCopiedKeysRecord = objectWith<CopiedKeysRecord>({
   nodes: recordWithValues(objectWith({ count: isNumber, history: isString })),
 });
 
-/** Releases up to 1.8 wrote none. */
+/** Parses the label of copied keys. Releases up to 1.8 did not write it. */
 function parseCopiedKeys(json: string | undefined): CopiedKeysRecord {
   const value = parseJson(json);
   return isCopiedKeysRecord(value) ? { at: value.at, nodes: value.nodes } : { at: 0, nodes: undefined };

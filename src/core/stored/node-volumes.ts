@@ -7,7 +7,10 @@ import type { VolumeRow } from '../docker/volumes/volumes';
 import type { MissingNode } from '../model/snapshot';
 import { isRecord, parseJson } from '../model/util/json';
 
-/** The labels for a node's volume. @param containerLabels those of its container */
+/**
+ * The labels for a node's volume.
+ * @param containerLabels the labels of its container
+ */
 export const writeVolumeLabels = (
   containerLabels: Readonly<Record<string, string>>,
   { memoryMb, pidsLimit, publishOn, encryptNetwork }: ContainerSettings,
@@ -27,7 +30,7 @@ export interface NodeVolume {
   readonly port: number | undefined;
   readonly machine: string | undefined;
   readonly addition: string | undefined;
-  /** Those of its container. Undefined for volumes of versions before 1.3.0, as are the settings. */
+  /** The labels of its container. Undefined for volumes of versions before 1.3.0, as are the settings. */
   readonly labels: NodeLabels | undefined;
   readonly settings: ContainerSettings | undefined;
 }
@@ -65,7 +68,7 @@ function readSettings(json = ''): ContainerSettings | undefined {
   return { memoryMb, pidsLimit, publishOn, encryptNetwork: encryptNetwork === true };
 }
 
-/** The volumes of earlier versions do not tell their nodes' places, so these are approximate. */
+/** The volumes of earlier versions do not record their nodes' roles and indexes, so these are approximate. */
 export function toMissingNode(nodeVolume: NodeVolume, fallbackIndex: number): MissingNode {
   const { topology, node, container, volume, machine, isSentinel, labels } = nodeVolume;
   return {

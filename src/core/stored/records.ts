@@ -17,13 +17,13 @@ const MAX_LABEL_CHARACTERS = 250_000;
 /** No list is larger when unpacked, bytes. */
 const MAX_UNPACKED_BYTES = 64 * 1024 * 1024;
 
-/** The words stay beside the id, for a reader that does not know it. */
+/** Adds the event id to a text. The wording stays beside the id, for a reader that does not know the id. */
 function addEventId(_field: string, value: unknown): unknown {
   const id = isText(value) && eventIdOf(value);
   return id ? { ...value, id } : value;
 }
 
-/** Changes what was parsed in place, which is several times as fast as a reviver. */
+/** Gives parsed event texts their current wording, in place, which is several times as fast as a reviver. */
 function applyCurrentWording(value: unknown): void {
   if (typeof value !== 'object' || value === null) return;
   if (isRecord(value) && isEventId(value.id) && isText(value)) {

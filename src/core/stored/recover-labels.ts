@@ -27,7 +27,7 @@ function roleOf(node: NodeFiles): IntendedRole {
   return flags.includes('slave') || readConfiguration(node.configuration).follows ? 'replica' : 'master';
 }
 
-/** The values of the last line that begins with these words; `*` stands for any word. */
+/** The values of the last line that begins with this prefix; `*` stands for any word. */
 const valuesOf = (node: NodeFiles | undefined, ...prefix: string[]): string[] =>
   parseDirectives(node?.configuration ?? '')
     .findLast((line) => prefix.every((word, i) => word === '*' || line[i] === word))

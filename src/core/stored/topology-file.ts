@@ -1,8 +1,8 @@
 import type { Spec } from '../model/spec';
 
 /**
- * What a file meant by leaving a field out when a topology was created from it. Up to 1.7, the quorum was 2 for any number
- * of sentinels.
+ * The values that a file implied by leaving fields out when a topology was created from it. Up to 1.7, the quorum was 2
+ * for any number of sentinels.
  */
 export const impliedByOlderFile = (
   current: Spec,

@@ -21,7 +21,10 @@ const isWrite = objectWith<ReplicatedWrite>({
   keys: listOf(isString),
 });
 
-/** Undefined if it is no such list. @throws Error if it is not compressed */
+/**
+ * The writes in the file; undefined if it is not a list of writes.
+ * @throws Error if it is not compressed
+ */
 export async function parseWriteList(content: Buffer): Promise<ReplicatedWrite[] | undefined> {
   const writes = parseJson(String(await promisify(gunzip)(content)));
   return Array.isArray(writes) && writes.every(isWrite) ? writes : undefined;

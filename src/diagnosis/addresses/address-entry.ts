@@ -12,7 +12,7 @@ export interface TlsOptions {
   readonly sni?: string | undefined;
 }
 
-/** What the user said about servers to watch. The editor stores it, so it holds no secret. */
+/** The servers to watch, as the user entered them. The editor stores this, so it holds no secret. */
 export interface AddressEntry extends ServerUrl, TlsOptions {
   /** The announced addresses, as `host:port`, that may be sent the passwords. The seeds always may. */
   readonly allowed: readonly string[] | 'all';
@@ -29,7 +29,7 @@ export interface AddressAccess {
 export interface SurveyOptions {
   readonly log: Log;
   readonly now: () => number;
-  /** Called after each answer. */
+  /** Called after each answer of a server. */
   readonly onAnswer: () => void;
 }
 

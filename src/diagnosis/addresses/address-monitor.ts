@@ -17,13 +17,13 @@ import type { AddressAccess, SurveyOptions } from './address-entry';
 import type { AddressSurvey } from './address-survey';
 
 /**
- * Servers that are only read: those around an address, or the pods of a namespace. The ids of its topologies are its own,
- * or begin with it and an @. Its own has neither that nor a slash.
+ * A set of servers that are only read: those found from an address, or the pods of a namespace. The id of each of its
+ * topologies is the survey's id, or begins with that id and an @. A survey's id contains neither an @ nor a slash.
  */
 type ServerSurvey = AddressSurvey | PodSurvey;
 
 export interface SavedAddressAccess extends AddressAccess {
-  /** Why its logins could not be read. It is then watched without them. */
+  /** Why the logins could not be read. The servers are then watched without them. */
   readonly loginReadError?: string;
 }
 
@@ -31,12 +31,12 @@ interface AddressMonitorOptions {
   readonly log: Log;
   /** Time between two rounds of polling, ms; default 1000. */
   readonly intervalMs?: () => number;
-  /** What was watched when the last window closed. */
+  /** Loads the addresses that were watched when the last window closed. */
   readonly loadSavedAddresses?: () => Promise<readonly SavedAddressAccess[]>;
   readonly loadSavedNamespaces?: () => readonly NamespaceEntry[];
 }
 
-/** Answers that arrive within this time are published together, ms. */
+/** Answers that arrive within this time are published together. */
 const PUBLISH_DELAY_MS = 50;
 
 /** Keeps a store current for servers that are watched by address or in Kubernetes. They are only read. */
@@ -49,7 +49,7 @@ export class AddressMonitor implements TopologySource {
   readonly onViewersChange = this.#attentionChanged.subscribe;
   readonly #options: AddressMonitorOptions;
   readonly #surveys = new Map<string, ServerSurvey>();
-  /** What the rows of the namespaces showed at the last change of the list. */
+  /** The states that the namespaces' rows showed at the last change of the list. */
   #namespaceStates = '';
   #loading: Promise<void> | undefined;
   #hasLoaded = false;
@@ -64,13 +64,13 @@ export class AddressMonitor implements TopologySource {
     this.store.setEngine({ kind: 'ready', name: '', version: '' });
   }
 
-  /** A survey that has asked nobody yet. Pass it to {@link watch}, or dispose of it. */
+  /** Creates a survey that has not queried any server yet. Pass it to {@link watch}, or dispose of it. */
   async createAddressSurvey(access: AddressAccess): Promise<AddressSurvey> {
     const { AddressSurvey } = await import('../evidence/diagnosis-rules');
     return new AddressSurvey(access, this.#surveyOptions());
   }
 
-  /** Likewise for the pods of a namespace. @throws Failure if its selector is not valid */
+  /** Like {@link createAddressSurvey}, for the pods of a namespace. @throws Failure if its selector is not valid */
   async createPodSurvey(entry: NamespaceEntry): Promise<PodSurvey> {
     const { PodSurvey } = await import('../evidence/diagnosis-rules');
     return new PodSurvey(entry, this.#surveyOptions());
@@ -84,7 +84,7 @@ export class AddressMonitor implements TopologySource {
     return this.surveys.filter((survey) => 'entry' in survey);
   }
 
-  /** The survey that a topology or a node belongs to, even if it has not found that yet. */
+  /** The survey that a topology or a node belongs to, even if the survey has not found it yet. */
   surveyOf(id: string): ServerSurvey | undefined {
     return this.#surveys.get(id.replace(/[@/].*/s, ''));
   }
@@ -106,7 +106,7 @@ export class AddressMonitor implements TopologySource {
   /** Shows the saved addresses, unless that has been done. */
   relist(): Promise<void> {
     this.#loading ??= this.#load().finally(() => {
-      // What could not be read is tried again by the next call.
+      // The next call retries whatever could not be read.
       if (!this.#hasLoaded || this.#loginReadError !== undefined) this.#loading = undefined;
     });
     return this.#loading;

@@ -35,19 +35,19 @@ export class AddressRoute {
   answer: NodeAnswer = { kind: 'pending' };
   /** The last answer of a server that belongs to the topology. */
   lastAnswer: LiveAnswer | undefined;
-  /** Whether it leads to several servers. Undefined until that has been tried. */
+  /** Whether the address leads to several servers. Undefined until that has been probed. */
   isShared: boolean | undefined;
   /** The other `host:port` that stand for the server which answers here. */
   aliases: readonly string[] = [];
   queriedAt = Number.NEGATIVE_INFINITY;
   target: ServerTarget;
   connection: NodeConnection;
-  /** Whether there are passwords that it may not be sent. */
+  /** Whether there are passwords that the user has not allowed us to send to this address. */
   readonly lacksConsent: boolean;
   readonly #logins: readonly Login[];
   readonly #entry: AddressEntry;
   #ownAddress: ServerLocalAddress | undefined;
-  /** The server, and the state of its link, for which that was asked. */
+  /** The run id and link state for which `#ownAddress` was queried. */
   #ownAddressKey = '';
 
   constructor(

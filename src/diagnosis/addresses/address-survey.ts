@@ -19,13 +19,16 @@ import type { AddressObservation } from '../discovery/grouping/sighting';
 import { type AddressAccess, helloToPeerReport, type SurveyOptions } from './address-entry';
 import { AddressRoute } from './address-route';
 
-/** How often to try a server that has never answered or rejects our login, and to listen for sentinels. ms */
+/** How often to retry a server that has never answered or rejects our login, and to listen for sentinels. */
 const RETRY_INTERVAL_MS = 15_000;
 
 /** The size for which Redis Cluster is designed. */
 const MAX_ROUTES = 1000;
 
-/** Dials the addresses that the user named, and then those that their servers announce. `groupServers` says who is who. */
+/**
+ * Dials the addresses that the user named, and then those that their servers announce. `groupServers` decides which
+ * addresses are the same server.
+ */
 export class AddressSurvey {
   readonly id: string;
   readonly name: string;
@@ -82,7 +85,7 @@ export class AddressSurvey {
     });
   }
 
-  /** Asks every server, then those that they lead to. One that hangs delays no other. Never rejects. */
+  /** Queries every server, then the servers that they announce. A server that hangs delays no other. Never rejects. */
   async poll(): Promise<void> {
     this.#runningPollCount++;
     await this.#pollAllRoutes().finally(() => this.#runningPollCount--);
@@ -144,7 +147,7 @@ export class AddressSurvey {
     );
   }
 
-  /** If none of the named servers has answered, those that were found from them earlier may. */
+  /** If none of the seeds has answered, dials the servers that were last found from them. */
   #dialRemembered(): void {
     if (this.routes.some(({ answer, lastAnswer }) => lastAnswer || 'server' in answer)) return;
     const { allowed, known = [] } = this.access.entry;
@@ -174,8 +177,8 @@ export class AddressSurvey {
   }
 
   /**
-   * Finds the named addresses that lead to several servers: by the addresses of a name, or by connecting again. One by
-   * which the others know its server needs no such test.
+   * Finds the seeds that lead to several servers: by the addresses of a name, or by connecting again. A seed that is
+   * the address by which the peers know its server needs no such test.
    * @returns whether there were any
    */
   async #findSharedSeeds(group: ServerGroup<AddressObservation>): Promise<boolean> {
@@ -244,7 +247,7 @@ export class AddressSurvey {
     return group;
   }
 
-  /** The routes to missing peers, and better ones to members. */
+  /** Opens routes to missing peers, and better routes to members. */
   #openNeededRoutes({ missing, members, addresses }: ServerGroup<AddressObservation>): AddressRoute[] {
     const peerRoutes = missing.flatMap(({ ip, port, hostname, mentionedBy }) => {
       if (mentionedBy.row) return [];
@@ -270,7 +273,7 @@ export class AddressSurvey {
     return [...peerRoutes, ...directRoutes];
   }
 
-  /** The route to a place, which is opened if there is none; empty if the place cannot be dialed. */
+  /** The route to an address, which is opened if there is none; empty if the address cannot be dialed. */
   #getOrOpenRoute(address: ServerAddress, announced: readonly string[] = []): AddressRoute[] {
     if (!isValidAddress(address) || this.#isDisposed || this.#routes.size >= MAX_ROUTES) return [];
     // If the user gave a password for redis.example.com, it may also be sent to each IP address that this name resolves to.

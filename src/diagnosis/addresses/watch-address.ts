@@ -14,7 +14,7 @@ type AccessNeed = 'login' | 'authority' | 'certificate' | 'serverName' | 'master
 /** No server answers at an address that the user named, which may be mistyped. */
 export class AddressUnreachable extends Failure {}
 
-/** A failure that one more answer from the user can end. */
+/** A failure that the user can resolve by providing one more input. */
 export class AccessNeeded extends Failure {
   constructor(
     readonly need: AccessNeed,
@@ -27,9 +27,9 @@ export class AccessNeeded extends Failure {
 }
 
 /**
- * Finds the topology around the servers that the user named.
- * @returns its survey, to be shown by the monitor or disposed of
- * @throws AccessNeeded, Failure if none of them can be asked; Cancelled
+ * Finds the topology of the servers that the user named.
+ * @returns its survey, to be watched by the monitor or disposed of
+ * @throws AccessNeeded, Failure if none of the servers can be queried; Cancelled
  */
 export async function findByAddress(
   monitor: AddressMonitor,
@@ -139,7 +139,7 @@ function toSeedFailure(
   );
 }
 
-/** What can be verified without writing, and without reaching every node. */
+/** The checks that need no writes, and no connection to every node. */
 export function checksFromDiagnosis({ health, findings }: Diagnosis): ReadinessCheck[] {
   const failedChecks = seriousFindings(findings).map(failedCheck);
   return failedChecks.length > 0

@@ -1,4 +1,7 @@
-/** The settings with which clients outside the container network reach every node, and the way without any. */
+/**
+ * The settings with which clients outside the container network reach every node, and an alternative that needs no
+ * settings.
+ */
 
 import {
   ANNOUNCED_LOOPBACK,
@@ -42,7 +45,7 @@ interface AccessRecipe {
   readonly notes: readonly Text[];
 }
 
-/** @param containerVerdict how a client beside the servers fares now */
+/** @param containerVerdict whether a client in the servers' network can connect */
 export function planAccessFix(
   walk: ClientWalk,
   topology: TopologySnapshot,
@@ -103,7 +106,7 @@ export function planAccessFix(
   return { nodes, notes: [...notes, ...commonNotes(nodes, addressMap, topology)], alternative, addressMap };
 }
 
-/** For a server that is bound to its loopback address, or is in protected mode. */
+/** The fix for a server that is bound to its loopback address, or is in protected mode. */
 export const ALLOW_EXTERNAL_CLIENTS_FIX: ClientAccessFix = {
   nodes: [],
   notes: [],
@@ -204,7 +207,7 @@ function recipeFor(host: string, walk: ClientWalk, topology: TopologySnapshot): 
   };
 }
 
-/** Whether all servers that say what they are, are Valkey of this major version or later. */
+/** Whether all servers that report their product are Valkey of this major version or later. */
 const isAllValkeySince = ({ nodes }: TopologySnapshot, minMajorVersion: number): boolean =>
   nodes.every(
     ({ answer }) =>
@@ -218,7 +221,9 @@ const supportsHostnames = ({ answer }: NodeSnapshot): boolean =>
 const announcesOwnPort = (node: NodeSnapshot): boolean =>
   Number(settingValueOf(node, 'cluster-announce-port') ?? node.port) === node.port;
 
-/** Whether the cluster bus can stay as it is. Replicas use the announced port too, except for that of Valkey 9. */
+/**
+ * Whether the cluster bus can stay as it is. Replicas use the announced port too, except for Valkey 9's client port.
+ */
 function canAnnounceToClientsOnly(walk: ClientWalk, topology: TopologySnapshot): boolean {
   const { nodes, origin } = topology;
   if (isAllValkeySince(topology, 9)) return true;

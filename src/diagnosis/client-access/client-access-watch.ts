@@ -3,10 +3,10 @@ import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { TopologySource } from '../../core/monitor/roles';
 
-/** A firewall or a VPN changes the answer without a change to any server. ms */
+/** A firewall or a VPN can change the result without a change to any server. */
 const RECHECK_INTERVAL_MS = 30_000;
 
-/** Changes with everything that decides where clients are sent. */
+/** A key that changes with everything that decides where clients are sent. */
 const routingKeyOf = ({ nodes, exercise }: TopologySnapshot): string =>
   JSON.stringify([
     exercise?.done,
@@ -42,9 +42,8 @@ export class ClientAccessWatch {
     private onChange: (() => void) | undefined,
   ) {}
 
-  /** @param topologyWithEvidence the topology with its evidence */
   update(topologyWithEvidence: TopologySnapshot): void {
-    // What an operation changes on purpose says nothing about the addresses.
+    // The deliberate changes of a running operation say nothing about the addresses.
     if (
       this.#isWalking ||
       topologyWithEvidence.runningOperations ||
@@ -63,7 +62,7 @@ export class ClientAccessWatch {
       });
   }
 
-  /** An answer that is still on its way is no longer reported. */
+  /** Stops reporting, even the result of a check that is still running. */
   dispose(): void {
     this.onChange = undefined;
   }

@@ -6,7 +6,10 @@ import {
 } from '../../core/model/observed/client-access';
 import { type Text, text } from '../../core/model/text';
 
-/** The place that the user names if it fails, or else the first that fails although a client may be meant to be there. */
+/**
+ * The location that the user requested, if it fails; without a request, the first that fails although a client may be
+ * meant to be there.
+ */
 export function findFailingLocation(
   access: ClientAccess | undefined,
   requestedLocation?: ClientOrigin,
@@ -18,7 +21,7 @@ export function findFailingLocation(
 }
 
 /**
- * The failing place, if a check mark would promise that the user's program works. Docker publishes a port to other
+ * The failing location, if a check mark would promise that the user's program works. Docker publishes a port to other
  * machines by default, so that alone does not say that a client is there.
  */
 export function findLocationToWarnAbout(
@@ -35,14 +38,17 @@ export const CLIENT_LOCATION_LABELS: Readonly<Record<ClientOrigin, Text>> = {
   remote: text('A client on another machine'),
 };
 
-/** What has to be added to “healthy”. */
+/** The phrase that is appended to “healthy” if clients in a location fail. */
 export const CANNOT_CONNECT_MESSAGES: Readonly<Record<ClientOrigin, Text>> = {
   host: text('clients on this machine cannot connect'),
   container: text('clients in containers cannot connect'),
   remote: text('clients on other machines cannot connect'),
 };
 
-/** The answer for one place, how we know, and why. It follows {@link CLIENT_LOCATION_LABELS}. */
+/**
+ * Describes whether a client in one location can connect, how we know, and why. The text follows one of {@link
+ * CLIENT_LOCATION_LABELS}.
+ */
 export function describeAccessVerdict(access: ClientAccess, location: ClientOrigin): Text {
   const { answer, isTried, reason, way } = access[location];
   const basis = isTried ? text('tried from the computer “{0}”', access.machine) : text('worked out');
@@ -62,13 +68,13 @@ export const FIX_HEADINGS: Readonly<Record<ClientOrigin, Text>> = {
   remote: text('For a client on another machine'),
 };
 
-/** A sentence, and the lines to copy that it leads up to. */
+/** A sentence, followed by lines to copy. */
 export interface AccessFixSection {
   readonly what: Text;
   readonly lines: readonly string[];
 }
 
-/** A cure in the order in which it is read. */
+/** Splits a fix into sections, in reading order. */
 export function accessFixSections({
   nodes,
   notes,

@@ -16,25 +16,25 @@ export interface NodeEndpoint {
   readonly node: NodeSnapshot | undefined;
 }
 
-/** A node, and the address at which a client asks it. */
+/** A node, and the address at which a client first connects to it. */
 export type EntryPoint = NodeEndpoint & { readonly node: NodeSnapshot };
 
 export interface ClientRedirection extends NodeEndpoint {
   readonly role: 'master' | 'replica';
   /** Set if only a port is named, on the host at which the client has asked. */
   readonly isPortOnly?: boolean;
-  /** Set if a cluster node says this of itself. */
+  /** Set if a cluster node reports this address for itself. */
   readonly isSelfReported?: boolean;
 }
 
-/** What a client on this machine has met. */
+/** The results of trying the addresses that a client on this machine would try. */
 export interface ClientWalk {
   /** The address of each node that the user gave, or that is published. */
   readonly entries: readonly (EntryPoint & ConnectionOutcome)[];
   readonly redirections: readonly (ClientRedirection & ConnectionOutcome)[];
   /** The redirections of all nodes, also of those at which no client on this machine can begin. */
   readonly allRedirections: readonly ClientRedirection[];
-  /** Where further servers by address have answered us. */
+  /** The addresses at which further servers of a topology watched by address have answered us. */
   readonly otherEndpoints?: readonly NodeEndpoint[];
   /** Why the cluster's map could not be read. */
   readonly slotMapError?: Text | undefined;
@@ -132,7 +132,7 @@ export const describeRedirection = ({ shape }: TopologySnapshot, address: Text):
     ? text('the cluster redirects it to {0}', address)
     : text('the sentinels send it to {0}', address);
 
-/** What a client meets if it takes its map from a node that is {@link isContradictedByPeers}. */
+/** Describes what happens to a client that takes its map from a node for which {@link isContradictedByPeers} holds. */
 export const describeStaleSelfAddress = ({ node, address }: NodeEndpoint): Text =>
   text(
     'one that begins at {0} is first sent to {1}, and stalls or fails',
@@ -140,7 +140,7 @@ export const describeStaleSelfAddress = ({ node, address }: NodeEndpoint): Text 
     formatHostPort(address),
   );
 
-/** The walk runs while the evidence is gathered, so its own nodes have none. */
+/** Adds the evidence to a walk's nodes. They have none, because the walk runs while the evidence is gathered. */
 export function withNodeEvidence({ nodes }: TopologySnapshot, walk: ClientWalk): ClientWalk {
   const evidence = new Map(nodes.map((node) => [node.id, node.evidence]));
   const addEvidence = <S extends NodeEndpoint>(endpoint: S): S =>

@@ -85,7 +85,6 @@ export async function walkAsClient(
   };
 }
 
-/** @param topologyWithEvidence the topology with its evidence */
 export const clientAccessFromWalk = (
   walk: ClientWalk | undefined,
   topologyWithEvidence: TopologySnapshot,
@@ -118,7 +117,7 @@ async function readRedirections(
 const isSameAddress = (a: ServerAddress | undefined, b: ServerAddress): boolean =>
   a !== undefined && formatHostPort(a) === formatHostPort(b);
 
-/** @param sibling a node whose TLS settings will do for one that we do not know */
+/** @param sibling a node whose TLS settings are used if the endpoint's node is unknown */
 async function probeEndpoint(
   source: WalkSource,
   { address, node }: NodeEndpoint,

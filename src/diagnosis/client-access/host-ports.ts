@@ -12,7 +12,6 @@ const MAX_PORT = 65_535;
 /** Docker's network for containers that are given none. */
 export const DEFAULT_BRIDGE = 'bridge';
 
-/** What a node's container publishes. */
 export function publishedPortsOf({ port, container, evidence }: NodeSnapshot): readonly PortBinding[] {
   const inspectedPorts = evidence?.container?.ports ?? [];
   if (container?.publishedPort === undefined) return inspectedPorts;
@@ -24,7 +23,7 @@ export function publishedPortsOf({ port, container, evidence }: NodeSnapshot): r
 
 interface HostPort {
   readonly port: number | string;
-  /** Empty if it is known to be published. */
+  /** The port mappings to add; empty if the port is known to be published. */
   readonly publish: readonly string[];
 }
 
@@ -43,7 +42,10 @@ export class HostPorts {
     );
   }
 
-  /** @param preferredPort the number to choose if it is free. Without it, an unseen port of a server by address is asked for */
+  /**
+   * @param preferredPort the number to choose if it is free. Without it, a server watched by address whose port is
+   * unknown gets a placeholder
+   */
   hostPortFor(node: NodeSnapshot, containerPort: number, preferredPort?: number): HostPort {
     return getOrCreate(this.#chosenPorts, `${node.id} ${containerPort}`, () =>
       this.#choose(node, containerPort, preferredPort),

@@ -54,7 +54,7 @@ function describeInconclusiveVisit(visit: EndpointVisit): Text {
     : text('{0} is not responding', visit.node?.name ?? formatHostPort(visit.address));
 }
 
-/** @param topology with its evidence, which makes the cure exact */
+/** @param topology with its evidence, which makes the fix exact */
 export function judgeAccess(rawWalk: ClientWalk, topology: TopologySnapshot): Omit<ClientAccess, 'machine'> {
   const walk = withNodeEvidence(topology, rawWalk);
   const downReason = findDownReason(walk, topology);
@@ -114,7 +114,7 @@ function judgeEntry(walk: ClientWalk, topology: TopologySnapshot): AccessJudgmen
   };
 }
 
-/** Clients fail wherever they are, so their addresses cannot be judged. */
+/** Why clients fail wherever they are, so that their addresses cannot be judged; undefined if they do not. */
 function findDownReason(
   { entries, allRedirections, slotMapError }: ClientWalk,
   { nodes }: TopologySnapshot,

@@ -1,4 +1,7 @@
-/** Follows a client in a place from which we cannot connect: does each address that it is told lead to the server meant? */
+/**
+ * Infers what happens to a client in a location from which we cannot connect: does each announced address lead to the
+ * right server?
+ */
 
 import {
   isBoundLocally,
@@ -33,7 +36,7 @@ type InferredLocation = Exclude<ClientOrigin, 'host'>;
 export interface AccessJudgment extends Omit<AccessVerdict, 'isTried'> {
   /** Whether other announcements or published ports would help. */
   readonly isFixable?: boolean;
-  /** Set if its cure publishes ports, which serves other machines too. */
+  /** Set if the fix publishes ports, which serves other machines too. */
   readonly fixServesOtherMachines?: boolean;
 }
 
@@ -76,7 +79,7 @@ const listeningPortsOf = (node: NodeSnapshot): number[] => [
   ...(['port', 'tls-port'] as const).map((name) => Number(settingValueOf(node, name))),
 ];
 
-/** The ports of the Docker host that lead to a node, for more than its own programs. */
+/** The ports of the Docker host that lead to a node and are not limited to the host's loopback address. */
 const externalPortsOf = (node: NodeSnapshot): number[] =>
   isOnHostNetwork(node)
     ? listeningPortsOf(node)
@@ -198,7 +201,7 @@ function inferEntry(
   };
 }
 
-/** @param downReason why no client works now, wherever it is */
+/** @param downReason why no client can work at the moment, wherever it is */
 export function inferAccess(
   clientLocation: InferredLocation,
   walk: ClientWalk,

@@ -7,7 +7,7 @@ import type { TlsIdentity } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 import type { DiscoveredContainer } from './discovered-container';
 
-/** How long certificates may be reused before they are read again, ms. They may be renewed at any time. */
+/** How long certificates may be reused before they are read again. They may be renewed at any time. */
 const MAX_CERTIFICATE_AGE_MS = 5000;
 
 interface CachedIdentity {

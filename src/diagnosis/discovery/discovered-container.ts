@@ -161,7 +161,7 @@ export class DiscoveredServer {
     return this.container.servers.size > 1 ? `${name}:${this.port}` : name;
   }
 
-  /** The form in which connections need it. */
+  /** The server in the form that connections need. */
   get node() {
     const { row } = this.container;
     const container = { ...row.facts, publishedPort: hostPortLeadingTo(row, this.port) };
@@ -185,7 +185,7 @@ export class DiscoveredServer {
     return hasChanged;
   }
 
-  /** The record used for grouping. */
+  /** The observation that is used for grouping. */
   get observation(): ContainerObservation {
     const { row, startup, notRunSinceDiscovery, formerAddresses, networkOwner } = this.container;
     const lastLiveAnswer = this.#lastLiveAnswer;

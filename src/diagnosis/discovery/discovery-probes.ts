@@ -22,11 +22,11 @@ interface DiscoveryProbeOptions extends Pick<DiscoveryOptions, 'connections' | '
   readonly identityOf: (server: DiscoveredServer) => Promise<TlsIdentity | undefined>;
 }
 
-/** How long to wait before probing something again that turned out not to be a server, ms. */
+/** How long to wait before probing a container again that turned out not to run a server. */
 const REPROBE_DELAY_MS = 60_000;
 
 /**
- * A starting server is not listening or answering yet. It is probed again after this delay, which doubles each time. ms
+ * A starting server is not listening or answering yet. It is probed again after this delay, which doubles each time.
  */
 const FIRST_RETRY_DELAY_MS = 500;
 
@@ -109,7 +109,7 @@ export class DiscoveryProbes {
     this.#examinations.add(examination);
   }
 
-  /** Waits until containers have been examined, for at most the given time, ms. @returns whether there were any */
+  /** Waits until containers have been examined, for at most the given time. @returns whether there were any */
   async waitForExaminations(timeoutMs: number, scope: 'likely' | 'all'): Promise<boolean> {
     const examinations = scope === 'all' ? this.#examinations : this.#likelyExaminations;
     if (examinations.size === 0) return false;
@@ -217,7 +217,10 @@ export class DiscoveryProbes {
     container.getOrAddServers([startup.expectedPort], ids);
   }
 
-  /** Such a server may take longer than a list waits. Its files show meanwhile where it belongs. */
+  /**
+   * A server that waits for DNS may take longer than a listing waits. Meanwhile, its files show which topology it
+   * belongs to.
+   */
   async #isWaitingForDns(engine: Engine, container: DiscoveredContainer): Promise<boolean> {
     if (!(await isWaitingForDns(engine, container.row.facts.id))) return false;
     if (container.servers.size === 0 && container.startup?.isServer)
@@ -265,7 +268,10 @@ export interface ProbeTools {
   readonly engine: Engine;
   readonly log: Log;
   readonly container: Pick<ContainerFacts, 'id' | 'name'>;
-  /** In a network that is not its own alone, a reply on a container's port does not show that the server is its own. */
+  /**
+   * Whether the container shares its network. A reply on one of its ports then does not show that the server is its
+   * own.
+   */
   readonly sharesNetwork?: boolean;
   /** Connects to a port of the container. Call `close` if it turns out not to be a server. */
   readonly connect: (port: number) => NodeConnection;

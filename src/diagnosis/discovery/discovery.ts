@@ -33,7 +33,7 @@ import {
 import { assignIdsAndNames } from './identity';
 import { SavedLogins } from './saved-logins';
 
-/** How often to compare the saved logins with the engine's containers: once a day, ms. */
+/** How often to compare the saved logins with the engine's containers: once a day. */
 const LOGIN_CLEANUP_INTERVAL_MS = 86_400_000;
 
 /**
@@ -45,7 +45,7 @@ export class Discovery implements Discoverer {
   readonly #logins: SavedLogins;
   readonly #probes: DiscoveryProbes;
   readonly #containers = new Map<string, DiscoveredContainer>();
-  /** The containers that were put together for this process alone, by the name of their topology. */
+  /** The containers that were grouped explicitly for this process alone, by the name of their topology. */
   readonly #explicitGroups = new Map<string, readonly string[]>();
   #engine: Engine | undefined;
   /** When the saved logins were last compared with the engine's containers, ms since 1970. */
@@ -268,8 +268,9 @@ export class Discovery implements Discoverer {
 }
 
 /**
- * Two containers that each start a server in a network of their own cannot have the same one. A question has then gone to an
- * address that has changed hands. Taken for a second way to the other server, one of them would never be asked again.
+ * Two containers that each start a server in a network of their own cannot report the same run id. If they do, a query
+ * went to an address that has been reassigned. One of them would be taken for a duplicate of the other and never be
+ * queried again, so their answers are dropped.
  */
 function dropMisroutedAnswers(servers: readonly DiscoveredServer[]): void {
   const answering = servers
@@ -296,7 +297,10 @@ export function mayBeServer({ facts, command, ports, rawLabels }: ContainerRow):
   );
 }
 
-/** Whether the user's settings exclude a container. @param ignorePatterns container names; `*` matches any characters */
+/**
+ * Whether the user's settings exclude a container.
+ * @param ignorePatterns container names; `*` matches any characters
+ */
 export function isContainerIgnored(name: string, ignorePatterns: readonly string[]): boolean {
   return ignorePatterns.some((pattern) => {
     const parts = pattern
@@ -379,7 +383,9 @@ function observationsOfCreatedNodes(
   });
 }
 
-/** Gives a container that shares a network the addresses and ports that the engine lists only for the holder. */
+/**
+ * Gives a container that shares a network the addresses and ports that the engine lists only for the network's owner.
+ */
 export function withNetworkOfOwner(row: ContainerRow, networkOwner: ContainerRow | undefined): ContainerRow {
   if (!networkOwner) return row;
   const { name, id, ip, networkName, networkId, gateways = [], publishedOn } = networkOwner.facts;

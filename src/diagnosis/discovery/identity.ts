@@ -9,7 +9,6 @@ import type { ContainerObservation } from './grouping/sighting';
  * Assigns ids that are the same in every window and after containers restart. An id is derived from a cluster's
  * smallest node id, or else from the data nodes' first container name, and from the engine, since another engine may
  * have containers with the same names. Within a window, a group keeps the id that most of its members had before.
- * @param engineId the engine's id
  */
 export function assignIdsAndNames(
   groups: readonly ServerGroup[],

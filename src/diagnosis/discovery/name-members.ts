@@ -37,7 +37,7 @@ export async function groupExplicitly({ sessions, monitor }: Application, list: 
 }
 
 /**
- * Puts together the containers of a topology that was stopped under this id or name.
+ * Groups the containers of a topology that was stopped under this id or name.
  * @returns its name; undefined if there is none
  * @throws Failure
  */

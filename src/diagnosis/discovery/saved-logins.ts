@@ -89,10 +89,12 @@ export class SavedLogins {
   }
 }
 
-/** After how long without its container a login is deleted, ms. */
+/** A login is deleted when its container has not been seen for this long. */
 const MAX_UNSEEN_AGE_MS = 30 * 86_400_000;
 
-/** No secret, but VS Code cannot list the keys of its secret storage. */
+/**
+ * The key of the index of saved logins. The index is no secret, but VS Code cannot list the keys of its secret storage.
+ */
 const LAST_SEEN_KEY = 'seen';
 
 const passwordKey = (serverKey: string) => `password ${serverKey}`;

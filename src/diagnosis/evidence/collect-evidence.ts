@@ -114,7 +114,7 @@ function engineOptions({ endpoint: { source, name } }: Engine): string[] {
 
 const UNKNOWN_STRANDED_KEYS: StrandedKeys = { kind: 'unknown' };
 
-/** Makes a failed question leave out its own piece of evidence, and no other. */
+/** Returns a wrapper under which a failed query leaves out its own piece of evidence, and no other. */
 function createTryRead(node: NodeSnapshot, round: EvidenceRound) {
   return async <T>(label: string, read: () => Promise<T>): Promise<T | undefined> => {
     try {
@@ -315,7 +315,10 @@ const sharesSentinelId = ({ id, answer: ownAnswer }: NodeSnapshot, { nodes }: To
 const configPathInArgs = (args: readonly string[] | undefined): string | undefined =>
   args?.find((arg) => arg.startsWith('/') && arg.endsWith('.conf'));
 
-/** Whether a replica has a setting about which a finding asks who made it. Reading that for every replica would be slow. */
+/**
+ * Whether a replica has a setting that a finding excuses if it was configured on purpose. Reading the startup of every
+ * replica would be slow.
+ */
 function hasPossiblyIntendedSetting(
   node: NodeSnapshot,
   settings: ObservedSettings | undefined,

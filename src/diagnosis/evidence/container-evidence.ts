@@ -121,7 +121,7 @@ export async function readOtherServer(
 
 const LOG_TAIL_LINES = 60;
 
-/** @param port that of its server */
+/** @param port the port of the container's server */
 export function toContainerEvidence(
   inspected: InspectedContainer,
   round: EvidenceRound,

@@ -41,12 +41,12 @@ interface DiagnosticsSource {
   isViewed(topologyId: string): boolean;
 }
 
-/** How often to evaluate the topologies being viewed, ms. */
+/** How often to evaluate the topologies being viewed. */
 const EVALUATE_INTERVAL_MS = 1000;
 
 /**
- * Evidence is gathered again after the first interval, or sooner if something changed, but no more often than the
- * second. ms
+ * Evidence is gathered again after the maximum interval, or sooner if something changed, but no more often than the
+ * minimum.
  */
 const MAX_GATHER_INTERVAL_MS = 60_000;
 
@@ -54,18 +54,17 @@ const MIN_GATHER_INTERVAL_MS = 2000;
 
 /**
  * After a longer gap without evaluation, a finding's duration starts over, since its cause may have been absent
- * meanwhile. ms
+ * meanwhile.
  */
 const MAX_EVALUATION_AGE_MS = 5000;
 
-/** How many nodes to gather evidence from at a time. */
 const MAX_CONCURRENT_NODES = 6;
 
 const NO_FINDINGS: readonly Finding[] = [];
 
 interface GatheredEvidence {
   readonly containerKey: string | undefined;
-  /** A server that was silent or stopped was asked nothing. */
+  /** False for a server that was silent or stopped, and so was not queried. */
   readonly wasAnswering: boolean;
   readonly evidence: NodeEvidence;
 }
@@ -78,7 +77,6 @@ interface TopologyDiagnostics {
   fingerprint: string;
   gathering: Promise<void> | undefined;
   since: FirstSeen;
-  /** The snapshot that was evaluated last. */
   evaluatedSnapshot: TopologySnapshot | undefined;
   evaluatedAt: number;
   findings: readonly Finding[];
@@ -455,7 +453,7 @@ function filterFindingsForSlowNodes(
   );
 }
 
-/** What a node's row says about it. */
+/** A key that changes with the status that a node's row shows. */
 function statusKeyOf(node: NodeSnapshot | undefined): string | undefined {
   if (node?.answer.kind !== 'data') return node && `${node.container?.state} ${node.answer.kind}`;
   const { replication, cluster } = node.answer;

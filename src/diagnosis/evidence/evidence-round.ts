@@ -27,6 +27,6 @@ export interface EvidenceRound {
   readonly doubtfulSlots: readonly number[];
   /** Whether the extension created the nodes' certificates. */
   readonly hasOurCertificates: boolean;
-  /** Whether nobody has asked for this round. */
+  /** Whether the timer started this round, rather than a request. */
   readonly isRoutine: boolean;
 }

@@ -59,7 +59,7 @@ export async function readLogFile(
   return parseMaskedLog(content?.toString('utf8') ?? '');
 }
 
-/** What a node's output and log file say about its problem. */
+/** Extracts what a node's output and log file say about its problem. */
 export function toLogEvidence(
   node: NodeSnapshot,
   output: readonly ServerLogEntry[],

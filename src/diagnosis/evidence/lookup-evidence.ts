@@ -33,8 +33,9 @@ function masterHostsIn(content: string, { masterName }: SentinelView): string[] 
 const MAX_FILES_TO_READ = 4;
 
 /**
- * The hosts that a sentinel was started with, from its command and from the files that this names. The sentinel has
- * rewritten its own file, and one that has changed since it started says nothing about it.
+ * The master hosts that a sentinel was started with, from its command and from the files that the command names. The
+ * sentinel's own file is skipped, because the sentinel has rewritten it. So is any file that has changed since the
+ * start.
  */
 async function readConfiguredMasterHosts(
   { engine, node, inspected }: LookupContext,
@@ -58,7 +59,7 @@ async function readConfiguredMasterHosts(
   return [...new Set(hosts)];
 }
 
-/** For a sentinel that shows an address, but may have a host name. */
+/** Finds the master's host for a sentinel that shows an IP address, but may have a host name. */
 async function findHiddenMasterHost(context: LookupContext, view: SentinelView): Promise<MasterHost> {
   const master = findNodeAt(context.topology, view.masterIp, view.masterPort);
   const guess = { name: master?.container?.name ?? view.masterName, isGuess: true };
@@ -75,7 +76,7 @@ async function findHiddenMasterHost(context: LookupContext, view: SentinelView):
   return isIpAddress(configuredHost) && configuredHost !== view.masterIp ? guess : { name: configuredHost };
 }
 
-/** What a sentinel, or a replica that the sentinels are to promote, calls its master. */
+/** The host by which a sentinel, or a replica that the sentinels are to promote, knows its master. */
 async function findMasterHost(context: LookupContext): Promise<MasterHost | undefined> {
   const { node, topology } = context;
   const [view] = sentinelViewsOf(node);
@@ -88,9 +89,9 @@ async function findMasterHost(context: LookupContext): Promise<MasterHost | unde
 }
 
 /**
- * What would happen to a sentinel or a replica if its master's name went away. Undefined if it shows an address, and can
- * have nothing else.
- * @param previous what was found earlier, which is not tried again for a while
+ * Tests what would happen to a sentinel or a replica if its master's name stopped resolving. Undefined if the node
+ * shows an IP address and cannot have a hidden host name.
+ * @param previous the last result, which is reused for a while
  * @throws Failure
  */
 export async function readLookupEvidence(

@@ -31,7 +31,7 @@ import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { EvidenceRound } from './evidence-round';
 
-/** The period over which counters are compared, ms. */
+/** The period over which counters are compared. */
 export const COUNTER_WINDOW_DURATION_MS = 60_000;
 
 /** Whether a master has paused writes; undefined if it has no slot to ask about. */
@@ -93,7 +93,9 @@ export async function readServerEvidence(
   };
 }
 
-/** The slots that a source which must not put load on its servers may count. Each takes a command. */
+/**
+ * The most slots whose keys are counted for a source that must not put load on its servers. Each slot takes a command.
+ */
 export const MAX_SLOTS_WITHOUT_PROBING = 100;
 
 async function countStrayKeys(
@@ -150,9 +152,9 @@ async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean 
 }
 
 /**
- * What is found at the address to which a cluster node sends clients, or undefined if it may be the node itself. It is
- * tried from this machine and from another container, and one success is enough. No password is sent to an unknown
- * server, so a server that requires one cannot be identified.
+ * Reports what is at the address to which a cluster node sends clients; undefined if it may be the node itself. The
+ * address is tried from this machine and from another container, and one success is enough. No password is sent to an
+ * unknown server, so a server that requires one cannot be identified.
  */
 async function probeAnnouncedAddress(
   node: NodeSnapshot,

@@ -27,7 +27,7 @@ const asSymptoms = (entry: Symptoms | RuleId): Symptoms =>
 
 /** A match as its rule writes it. */
 export interface MatchDraft extends Omit<RuleMatch, 'about' | 'evidence' | 'remedy' | 'explains' | 'parts'> {
-  /** By default, it is told from others by its nodes. */
+  /** The deduplication key; defaults to the node ids. */
   readonly about?: string;
   readonly evidence: ConditionalList<EvidenceLine>;
   readonly remedy: RepairOrAdvice;
@@ -75,7 +75,7 @@ export const defineRule = ({
   find: (snapshot) => [find(snapshot)].flat().map(asMatch),
 });
 
-/** What is found about a node. By default, it concerns no other. */
+/** A match about one node. By default, it concerns no other node. */
 export type NodeMatchDraft = Omit<MatchDraft, 'nodes'> & Partial<Pick<MatchDraft, 'nodes'>>;
 
 type MatchItem<T> = (item: T, snapshot: TopologySnapshot) => NodeMatchDraft | undefined;
@@ -88,7 +88,7 @@ export function onEachNode(matchItem: MatchItem<NodeSnapshot>): FindMatches {
   return (snapshot) => snapshot.nodes.flatMap((node) => withNodeId(node, matchItem(node, snapshot)));
 }
 
-/** The same for the nodes of one role, as in `onEach(mastersIn, …)`. */
+/** Like {@link onEachNode}, for the nodes of one role, as in `onEachOf(mastersIn, …)`. */
 export function onEachOf<T extends { readonly node: NodeSnapshot }>(
   listItems: (snapshot: TopologySnapshot) => readonly T[],
   matchItem: MatchItem<T>,
@@ -120,7 +120,7 @@ export function combineMatches<T>(
   return [{ ...combined, about: SEVERAL_NODES, parts: items.map((item) => toMatch([item])) }];
 }
 
-/** Reports what the owner chose apart from the rest, so that repairing the rest leaves it alone. */
+/** Reports the owner's deliberate choices separately, so that repairing the other items leaves them alone. */
 export function splitByChoice<T>(
   items: readonly T[],
   isChosen: (item: T) => boolean,
@@ -140,7 +140,7 @@ export const quoteFirstFew = <T>(
   linesOf: (item: T) => EvidenceLine | readonly EvidenceLine[],
 ): EvidenceLine[] => items.slice(0, 6).flatMap((item) => linesOf(item));
 
-// Nodes that the others cannot reach, and that we cannot see. They may well be running, and serving clients.
+// Advice for a node that the others cannot reach, and that we cannot see. It may well be running, and serving clients.
 
 export function adviseCheckingMachine(
   { name }: Pick<NodeSnapshot, 'name'>,

@@ -231,7 +231,7 @@ interface RuleEvaluation {
 /**
  * Finds problems that have persisted for as long as their rule requires. A single snapshot yields only rules with
  * `afterMs: 0`.
- * @param previousFirstSeen the `since` of the previous evaluation; empty if the topology was not watched in between
+ * @param previousFirstSeen the `firstSeen` of the previous evaluation; empty if the topology was not watched in between
  */
 export function evaluateRules(
   snapshot: TopologySnapshot,
@@ -276,7 +276,7 @@ const withoutRepeats = (lines: RuleMatch['evidence']): RuleMatch['evidence'] =>
     (line, i) => lines.findIndex(({ node, words }) => node === line.node && words === line.words) === i,
   );
 
-/** If starting nodes would help, that they are stopped is evidence too. */
+/** If starting nodes would help, their stopped state is evidence too. */
 function withStoppedNodes(
   { evidence, remedy }: RuleMatch,
   { nodes }: TopologySnapshot,

@@ -11,7 +11,7 @@ import { serviceMissesMaster, servicesOfUnknownUse } from './pods/services';
 interface InputCheck {
   /** Whether a node has provided the input; undefined if it is not expected to. */
   readonly isProvidedBy: (node: NodeSnapshot) => boolean | undefined;
-  /** What was not checked on these nodes, and why. */
+  /** Describes what was not checked on these nodes, and why. */
   readonly describeGap: (names: string, nodes: readonly NodeSnapshot[]) => Text;
 }
 
@@ -53,7 +53,7 @@ const INPUT_CHECKS: Readonly<Record<Exclude<RuleInput, 'everyNode'>, InputCheck>
   members: sourceInputCheck(hasContainerOrPod),
   process: sourceInputCheck(hasContainerOrPod),
   log: {
-    // It is read only if something is wrong.
+    // The log is read only if something is wrong.
     isProvidedBy: (node) =>
       node.answer.kind === 'notAsked'
         ? undefined
@@ -115,7 +115,7 @@ export function runnableRules(
   return rules.filter(({ needs }) => !needs.some((input) => missingInputs.includes(input)));
 }
 
-/** What the rules could not check in a snapshot with evidence. */
+/** Lists what the rules could not check in a snapshot with evidence. */
 export function gapsIn(snapshot: TopologySnapshot, rules: readonly FindingRule[]): CheckGap[] {
   const toGap = (input: RuleInput, nodes: readonly NodeSnapshot[], reason: Text): CheckGap => ({
     input,

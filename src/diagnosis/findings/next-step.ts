@@ -17,13 +17,13 @@ import { isLoginAccepted } from '../links/handshake';
 import { cliProgramOf } from '../repair/plans/by-hand';
 import { applicableEntries, type ConditionalList } from './define-rule';
 
-// For problems whose cause no rule knows: what was ruled out, and a command that shows more.
+// Advice for problems whose cause no rule knows: what was ruled out, and a command that shows more.
 
 /** The `docker` command for a node's engine. */
 const dockerCommandFor = ({ evidence }: NodeSnapshot): readonly string[] =>
   evidence?.client?.docker ?? ['docker'];
 
-/** redis-cli where a node runs, or else on this machine. */
+/** The command that starts redis-cli where a node runs, or else on this machine. */
 function cliCommandFor(node: NodeSnapshot, ...execOptions: string[]): string[] {
   const { container, pod } = node;
   if (container)
@@ -35,7 +35,9 @@ function cliCommandFor(node: NodeSnapshot, ...execOptions: string[]): string[] {
 const tlsOptions = ({ tls, evidence }: NodeSnapshot): string[] =>
   tls || evidence?.settings?.port === '0' ? ['--tls', '--insecure'] : [];
 
-/** Sends a command to a node in the way that we reach it, and asks for the password if it needs one. */
+/**
+ * A shell line that sends a command to a node in the way that we reach it, and asks for the password if one is needed.
+ */
 export function shellCommandFor(node: NodeSnapshot, ...command: string[]): string {
   const { client, access } = node.evidence ?? {};
   const asksForPassword = client?.needsPassword === true || (access?.unnamed ?? 'open') !== 'open';
@@ -87,7 +89,7 @@ function handshakeOptions(link: NodeLink): string[] | undefined {
   ];
 }
 
-/** For a link that is down although `checkLink` finds no mismatch. */
+/** Advice for a link that is down although `checkLink` finds no mismatch. */
 export function adviseOnUnexplainedLink(link: NodeLink): Text {
   const { from, to, dialed } = link;
   const { host, port } = dialed ?? { host: hostOf(to) ?? to.name, port: to.port };
@@ -109,7 +111,10 @@ const hasAllSettings = (node: NodeSnapshot): boolean =>
   node.evidence?.settings !== undefined &&
   (node.evidence.config !== undefined || !settingValueOf(node, 'include'));
 
-/** What listens where `from` has tried. Any other host may map its ports, or be another server. */
+/**
+ * The listener at the address that `from` has dialed. A host other than the target's own may map its ports, or be
+ * another server.
+ */
 function dialedListener(link: NodeLink): LinkListener | undefined {
   const { to, dialed } = link;
   return dialed && isOwnHost(to, dialed.host) && hasAllSettings(to)
@@ -127,7 +132,10 @@ const hasCleanLog = ({ kind, from: { evidence } }: NodeLink): boolean =>
 const refusesLogins = ({ evidence }: NodeSnapshot): boolean =>
   Object.keys(evidence?.newErrors ?? {}).some((name) => /NOAUTH|WRONGPASS/.test(name));
 
-/** What cannot be why a link is down. That `checkLink` finds no mismatch is not enough: it finds none in what it cannot see. */
+/**
+ * The causes that cannot explain why a link is down. It is not enough that `checkLink` finds no mismatch, because it
+ * also finds none in settings that it cannot see.
+ */
 function ruledOutCausesOf(link: NodeLink): ConditionalList<Text> {
   const { from, to } = link;
   const listener = dialedListener(link);

@@ -15,7 +15,7 @@ export interface Verification {
 }
 
 /**
- * Checks that a topology works and could fail over, and records the result in its timeline.
+ * Checks that a topology works and could fail over, and records the result in its activity.
  * @param allowWrites whether test keys may be written
  * @throws Failure, Cancelled
  */
@@ -46,7 +46,7 @@ export async function verifyAndDiagnose(
       : await app.monitor
           .queryNodes(topology.id)
           .then(() => diagnoseTopology(app, topology.id, operation.signal));
-  // What the user chose to do without, such as replicas, has no finding and fails no check.
+  // Something that the user chose to do without, such as replicas, has no finding and fails no check.
   const violations = findings.filter(
     ({ id, rule }) =>
       rule === 'stranded-keys' || conditions.some((condition) => condition.findings.includes(id)),

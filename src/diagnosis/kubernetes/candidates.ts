@@ -70,7 +70,7 @@ function guessedPort(container: ApiContainer): number {
 
 type PodListener = Pick<PodServerCandidate, 'container' | 'port' | 'isSentinel' | 'isCertain'>;
 
-/** Data nodes come first. */
+/** The ports of a pod on which servers may listen, data nodes first. */
 function listenersIn({ spec, metadata, status }: ApiPod): PodListener[] {
   const ownerKind = metadata.ownerReferences?.[0]?.kind;
   // Such a pod has been replaced already.

@@ -18,7 +18,7 @@ export interface QueriedPodServer {
   readonly answer: NodeAnswer;
   readonly lastAnswer: LiveAnswer | undefined;
   readonly usesTls: boolean;
-  /** The sentinels that greet each other through it. */
+  /** The sentinels that publish hello messages through this server. */
   readonly sentinelHellos?: readonly PeerReport[] | undefined;
 }
 

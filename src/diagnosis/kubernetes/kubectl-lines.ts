@@ -10,8 +10,8 @@ export const kubectlExecLine = ({ kubectl, name, container }: PodFacts, readsInp
   shellCommandLine(...kubectl, 'exec', ...(readsInput ? ['-i'] : []), name, '-c', container, '--');
 
 /**
- * Runs the client in a server's own container; the words of a command follow. The password is taken from the container,
- * or else from REDISCLI_AUTH through standard input, so that it is in no argument list.
+ * A shell line that runs the client in a server's own container; the arguments of a command follow. The password is
+ * taken from the container, or else from REDISCLI_AUTH through standard input, so that it is in no argument list.
  */
 export function podClientLine(
   pod: PodFacts,
@@ -29,7 +29,10 @@ export function podClientLine(
   return `${input} | ${kubectlExecLine(pod, true)} ${shellCommandLine('sh', '-c', script, 'sh', ...args)}`;
 }
 
-/** Sets a variable to the password of a master, from its container; undefined if none has it there. */
+/**
+ * A shell line that sets a variable to the password of a master, from its container; undefined if no master has it
+ * there.
+ */
 export function fetchPasswordLine(variable: string, masters: readonly NodeSnapshot[]): string | undefined {
   for (const { pod, evidence } of masters) {
     const passwordExpression = evidence?.client?.passwordInPod;
@@ -77,7 +80,10 @@ export const kubectlPatchServiceLine = ({ kubectl }: PodFacts, service: string, 
 export const kubectlScaleLine = ({ kubectl, owner = '' }: PodFacts, replicas: number): string =>
   shellCommandLine(...kubectl, 'scale', 'statefulset', owner, '--replicas', String(replicas));
 
-/** What may undo commands that are sent to the servers of pods. Undefined if nothing is known to. */
+/**
+ * Warns of an operator or a pod restart that may undo commands sent to the servers of pods. Undefined if nothing is
+ * known to undo them.
+ */
 export function describeUndoRisk(
   commands: readonly string[],
   { nodes, shape }: TopologySnapshot,

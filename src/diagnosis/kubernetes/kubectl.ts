@@ -14,7 +14,7 @@ export class KubernetesLoginNeeded extends Failure {}
 const LOGIN_NEEDED_PATTERN =
   /Unauthorized|must be logged in|getting credentials|provide credentials|(token|certificate) has expired|open the following|to sign in|visit the following/i;
 
-/** Explains what kubectl or the API server has said. */
+/** Turns the error output of kubectl or the API server into a Failure. */
 export function kubernetesFailure(errorOutput: string): Failure {
   const lines = errorOutput
     .split('\n')
@@ -52,7 +52,8 @@ export const timeoutMessage = (timeoutMs: number): string => `no reply within ${
 
 /**
  * Runs the user's kubectl to its end.
- * @param timeoutMs long by default: the kubectl of the Google Cloud CLI logs in before any command, even `config view`
+ * @param timeoutMs long by default: the kubectl of the Google Cloud CLI logs in before any command, even `config
+ * view`
  * @throws Failure
  */
 export async function runKubectl(
@@ -124,7 +125,10 @@ export class RunningKubectl {
     return this.#errorOutput;
   }
 
-  /** Waits for its first line, with which it says that it listens. Later output is dropped. @throws Failure */
+  /**
+   * Waits for the first line of output, with which kubectl reports that it listens. Later output is dropped.
+   * @throws Failure
+   */
   async waitForFirstLine(timeoutMs: number): Promise<string> {
     const signal = AbortSignal.timeout(timeoutMs);
     const line = await Promise.race([
@@ -199,7 +203,7 @@ export async function resolveKubeTarget({ context, namespace }: Partial<KubeTarg
   };
 }
 
-/** What the user said about pods to watch. The editor stores it, so it holds no secret. */
+/** The pods to watch, as the user entered them. The editor stores this, so it holds no secret. */
 export interface NamespaceEntry extends KubeTarget {
   readonly selector?: string | undefined;
   /** Whether the user has agreed to the use of the passwords and certificates that pods refer to. */

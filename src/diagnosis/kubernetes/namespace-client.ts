@@ -45,7 +45,7 @@ export class NamespaceClient {
     this.#basePath = `/api/v1/namespaces/${namespace}`;
   }
 
-  /** What a login plugin has told the user while a request waits for it; empty otherwise. */
+  /** The prompt of a login plugin, while a request waits for the login; empty otherwise. */
   get loginPrompt(): string {
     return this.#pendingKubectl?.errorOutput.trim() ?? '';
   }
@@ -123,7 +123,7 @@ export class NamespaceClient {
     this.#forwards.delete(`${uid} ${port}`);
   }
 
-  /** Not through the proxy, which refuses Secrets. @throws Failure */
+  /** Reads a Secret with kubectl itself, because the proxy refuses Secrets. @throws Failure */
   async readSecret(name: string): Promise<KubernetesSecret> {
     const reply = await runKubectl(
       await this.#rawRequestArgs(`secrets/${name}`),
@@ -136,7 +136,7 @@ export class NamespaceClient {
   restart(): void {
     void this.#proxy?.then(
       (proxy) => proxy?.kubectl.stop(),
-      () => undefined, // It never ran, and whoever needed it has been told why.
+      () => undefined, // The proxy never ran, and its caller has already received the error.
     );
     this.#proxy = undefined;
     this.#access = undefined;

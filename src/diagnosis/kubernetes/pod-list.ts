@@ -6,7 +6,7 @@ import type { ApiPod, ApiService, NamespaceListing } from './api-types';
 import { kubernetesFailure } from './kubectl';
 import type { NamespaceClient } from './namespace-client';
 
-/** How old a list may be while changes are being followed, and otherwise. Services are not followed. ms */
+/** How old a list may be while changes are being watched, and otherwise. Services are not watched. */
 const MAX_LIST_AGE_MS = { watched: 30_000, unwatched: 3000 };
 
 interface ApiList<Item> {
@@ -29,7 +29,7 @@ export class PodList {
 
   /** The same object for as long as nothing changes. @throws Failure */
   async getListing(now: number): Promise<NamespaceListing> {
-    // A single question needs no watch.
+    // A single query needs no watch.
     if (this.#listing && this.#mayWatch && !this.#watch && this.#resourceVersion !== '') this.#startWatch();
     if (this.#listing && now - this.#listedAt < MAX_LIST_AGE_MS[this.#watch ? 'watched' : 'unwatched'])
       return this.#listing;

@@ -19,7 +19,10 @@ export function whyNameIsNotInDns(
     : undefined;
 }
 
-/** What follows `.svc.` in a name, if that is not the usual domain. A namespace does not show which one the cluster has. */
+/**
+ * The domain after `.svc.` in a name, if it is not the usual one. A namespace does not show which domain the cluster
+ * has.
+ */
 export function unusualDomainOf(host: string): string | undefined {
   const domain = /\.svc\.(.+?)\.?$/.exec(host)?.[1];
   return domain === 'cluster.local' ? undefined : domain;

@@ -23,7 +23,10 @@ import {
   tlsSecretNamesOf,
 } from './secret-sources';
 
-/** Reads those of the Secrets that it can, and says why not the others. Undefined without the user's consent. */
+/**
+ * Reads as many of the Secrets as possible, and reports why the others could not be read. Undefined without the user's
+ * consent.
+ */
 export type ReadSecrets =
   | ((
       names: readonly string[],
@@ -35,7 +38,7 @@ interface PodCredentials {
   readonly tls?: PodCertificates | undefined;
 }
 
-/** How long to leave a server alone that has not let us in, or that may be none. ms */
+/** How long to wait before querying a port again that has rejected our login, or that may not be a server. */
 const RETRY_DELAY_MS = 15_000;
 
 const notAsked = (reason: NotAskedReason, cause: string): NodeAnswer => ({ kind: 'notAsked', reason, cause });
@@ -111,7 +114,7 @@ export class PodRoute implements QueriedPodServer {
     return queryNode(connection, { kind: 'unknown' }, this.now, timeLimits.reply);
   }
 
-  /** Adds what a refusal calls for: first the certificates of the pod, then each of its passwords. */
+  /** Retries a refused query with credentials: first the certificates of the pod, then each of its passwords. */
   async #retryWithCredentials(firstAnswer: NodeAnswer): Promise<NodeAnswer> {
     const { apiPod, container } = this.candidate;
     let answer = firstAnswer;
@@ -155,7 +158,7 @@ export class PodRoute implements QueriedPodServer {
     };
   }
 
-  /** Keeps the first way that gets further than the present one. @returns its answer, or the last refusal */
+  /** Keeps the first credentials that get further than the present ones. @returns their answer, or the last refusal */
   async #tryCredentials(candidates: readonly PodCredentials[]): Promise<NodeAnswer> {
     let answer: NodeAnswer = this.answer;
     for (const credentials of candidates) {

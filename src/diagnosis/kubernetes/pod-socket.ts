@@ -13,7 +13,7 @@ const DATA_CHANNEL = 0;
 /** The first byte of a message that carries an error. */
 const ERROR_CHANNEL = 1;
 
-/** The runtime's words about a failed connection include ids and namespace paths. */
+/** Shortens the runtime's message about a failed connection, which includes ids and namespace paths. */
 const forwardError = (message: string): Error =>
   new Error(/connection refused/i.test(message) ? 'connection refused' : message.trim());
 
@@ -72,7 +72,7 @@ export async function openPodSocket(proxy: ApiProxy, path: string): Promise<Dupl
   });
 }
 
-/** kubectl closes a connection that has failed a moment before it says why. ms */
+/** kubectl closes a connection that has failed a moment before it reports why. */
 const ERROR_OUTPUT_GRACE_MS = 300;
 
 /** After this, kubectl is about to exit. A login plugin may write warnings to the same output. */

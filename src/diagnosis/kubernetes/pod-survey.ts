@@ -15,13 +15,13 @@ import { type KubernetesSecret, NamespaceClient } from './namespace-client';
 import { type LabelSelector, PodList, parseLabelSelector } from './pod-list';
 import { PodRoute, type ReadSecrets } from './pod-route';
 
-/** How often to listen for sentinels that we do not know, to read a Secret, and to try a cluster that has failed. ms */
+/** How often to listen for sentinels that we do not know, to read a Secret, and to retry a cluster that has failed. */
 const REPEAT_INTERVAL_MS = { listen: 30_000, secret: 15_000, failed: 5000 };
 
 /** Each new connection is a request to the API server, and without the proxy a process. */
 const MAX_CONCURRENT_QUERIES = 12;
 
-/** Asks the servers in the pods of a namespace, and follows the pods as they come and go. It only reads. */
+/** Queries the servers in the pods of a namespace, and follows the pods as they come and go. It only reads. */
 export class PodSurvey {
   readonly id: string;
   readonly name: string;
@@ -34,7 +34,7 @@ export class PodSurvey {
   readonly #pendingQueries = new Map<PodRoute, Promise<void>>();
   readonly #limit = pLimit(MAX_CONCURRENT_QUERIES);
   readonly #names = new TopologyNames();
-  /** Families that the selector leaves out, but whose pods are members of a topology that it selects. */
+  /** The keys of deployments that the selector leaves out, but whose pods are members of a topology that it selects. */
   readonly #mentionedDeployments = new Set<string>();
   /** By node name: when we listened there for sentinels, and whether that ruled out further ones. */
   readonly #sentinelListens = new Map<string, { readonly at: number; areSentinelsKnown: boolean }>();
@@ -70,12 +70,12 @@ export class PodSurvey {
     return this.#hasQueried ? this.#listing?.pods.length : undefined;
   }
 
-  /** What a login plugin has told the user, if it is being waited for. */
+  /** The prompt of a login plugin, if a request is waiting for the login. */
   get loginPrompt(): string {
     return this.#client.loginPrompt;
   }
 
-  /** Like {@link poll}, when the user wants it: also after a login has failed. */
+  /** Like {@link poll}, at the user's request: it also retries after a login has failed. */
   refresh(): Promise<void> {
     this.#failedAt = Number.NEGATIVE_INFINITY;
     return this.poll();
@@ -106,7 +106,7 @@ export class PodSurvey {
     });
   }
 
-  /** Asks every server. Never rejects. */
+  /** Queries every server. Never rejects. */
   async poll(): Promise<void> {
     this.#pendingRelist ??= this.#relist().finally(() => {
       this.#pendingRelist = undefined;
@@ -274,9 +274,8 @@ export class PodSurvey {
 const logPath = ({ name, container, waitsFor }: PodFacts, tailLines: number, extraQuery: string): string =>
   `pods/${name}/log?container=${waitsFor ?? container}&tailLines=${tailLines}${extraQuery}`;
 
-/** Names topologies after their workloads. One keeps its name while its pods come and go. */
+/** Names topologies after their workloads. A topology keeps its name while its pods come and go. */
 class TopologyNames {
-  /** By family. */
   readonly #namesByDeployment = new Map<string, string>();
 
   /** @param groups the members of each topology */

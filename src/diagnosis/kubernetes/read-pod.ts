@@ -3,7 +3,10 @@ import type { ApiContainer, ApiContainerStatus, ApiPod, NamespaceListing } from 
 import { passwordSecretNamesOf } from './secret-sources';
 import { declaredPodPortsOf, POD_NAME_LABEL, selectsPod, servicesOf } from './services';
 
-/** What a pod's object says about one of its containers. @param serverPods the pods that may run servers */
+/**
+ * The facts about one of a pod's containers, from the pod's API object.
+ * @param serverPods the pods that may run servers
+ */
 export function toPodFacts(
   pod: ApiPod,
   container: ApiContainer,

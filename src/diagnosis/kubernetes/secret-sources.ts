@@ -30,12 +30,12 @@ export const containerCommandOf = ({ command = [], args = [] }: ApiContainer): s
 
 const PASSWORD_NAME_PATTERN = /pass|auth|^default$/i;
 
-/** The server does not accept these, and must not be sent them. */
+/** Names of other services' secrets. The server does not accept these, and must not be sent them. */
 const FOREIGN_SECRET_PATTERN = /postgres|mysql|maria|mongo|smtp|aws|s3|tls|key_?file|ldap|oauth/i;
 
 const TLS_NAME_PATTERN = /tls|cert|ssl/i;
 
-/** Each wrong one leaves an entry in the server's ACL LOG. */
+/** Each wrong password leaves an entry in the server's ACL LOG. */
 const MAX_PASSWORDS = 4;
 
 const isPasswordName = (name: string): boolean =>

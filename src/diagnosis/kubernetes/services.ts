@@ -10,7 +10,7 @@ const isMasterLabel = ([key, value]: readonly [string, string]): boolean =>
 
 const READ_SERVICE_PATTERN = /(^|-)(read|reader|readonly|ro|replicas?|slaves?)$/i;
 
-/** These tell one release from another, so a Service that differs in them is that of other pods. */
+/** These labels tell one release from another, so a Service that differs in them belongs to other pods. */
 const RELEASE_LABEL_PATTERN = /^(app|release|name|cluster|chart)$|\/(name|instance|cluster|part-of)$/;
 
 function purposeOf({

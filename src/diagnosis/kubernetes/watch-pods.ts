@@ -13,15 +13,15 @@ import type { TopologyHealthSummary } from '../findings/survey';
 import { type NamespaceEntry, resolveKubeTarget } from './kubectl';
 import type { PodSurvey } from './pod-survey';
 
-/** A request that takes this long, and whose login plugin has said something, is waiting for the user. ms */
+/** A request that takes this long, and whose login plugin has printed something, is waiting for the user. */
 const LOGIN_NOTICE_INTERVAL_MS = 2000;
 
-/** Where to look for pods. What is left out is as kubectl has it. */
+/** Where to look for pods. Omitted fields have kubectl's defaults. */
 export type PodQuery = { readonly [Field in keyof NamespaceEntry]?: NamespaceEntry[Field] | undefined };
 
 /**
- * Asks the servers in the pods of a namespace.
- * @returns their survey, to be shown by the monitor or disposed of
+ * Queries the servers in the pods of a namespace.
+ * @returns their survey, to be watched by the monitor or disposed of
  * @throws Failure if the pods cannot be listed; Cancelled
  */
 export async function findPods(
@@ -69,7 +69,7 @@ export function noPodServersFailure({
   );
 }
 
-/** The topologies of a namespace, for one question. */
+/** The topologies of a namespace, for a single query. */
 export class PodTopologies {
   readonly app: Application;
 
@@ -110,9 +110,9 @@ export class PodTopologies {
   }
 
   /**
-   * @param nameOrId the name or id of a topology, or one of its pods; undefined for the only one
+   * @param nameOrId the name or id of a topology, or the name of one of its pods; undefined for the only topology
    * @param login goes only to the pods of that topology
-   * @throws Failure that lists the existing ones
+   * @throws Failure that lists the existing topologies
    */
   async select(nameOrId: string | undefined, login?: Login): Promise<TopologySnapshot> {
     const topologies = this.monitor.store.topologies;
@@ -127,7 +127,7 @@ export class PodTopologies {
         ? new Failure(text('There are several topologies. Name one: {0}', names))
         : new Failure(text('There is no topology {0}', nameOrId), { why: `known: ${names}` });
     if (!login) return selected;
-    // Servers that let us in lead to further members.
+    // Servers that accept the login may reveal further members.
     const triedNames = new Set<string>();
     for (
       let topology = selected;

@@ -80,7 +80,10 @@ export interface UnreachedNode {
   readonly mismatch: LinkMismatch | undefined;
 }
 
-/** Whether a node's server is up. What keeps us out, such as its TLS settings, may be what keeps the others out. */
+/**
+ * Whether a node's server is up. A setting that blocks our connection, such as TLS, may also be what blocks the other
+ * nodes.
+ */
 export const isServerUp = ({ answer, evidence }: NodeSnapshot): boolean =>
   'server' in answer ||
   (answer.kind === 'unreachable' &&
@@ -88,7 +91,7 @@ export const isServerUp = ({ answer, evidence }: NodeSnapshot): boolean =>
     evidence?.settings !== undefined &&
     evidence.fatalLine === undefined);
 
-/** Groups links by their target. Those with a known cause come first, and of those the one that most nodes miss. */
+/** Groups links by their target. Targets with a known cause come first, ordered by how many nodes miss them. */
 export function unreachedNodes(downLinks: readonly DownLink[], snapshot: TopologySnapshot): UnreachedNode[] {
   const weight = ({ links, mismatch }: UnreachedNode): number => (mismatch ? links.length : 0);
   return groupBy(downLinks, ({ to }) => to)

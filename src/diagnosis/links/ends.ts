@@ -15,7 +15,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { hostOf, isNodeAt, observedRole } from '../../core/model/topology';
 
-/** What a rule reads by checking a link. */
+/** The inputs that a rule reads by checking a link. */
 export const LINK_INPUTS: readonly RuleInput[] = ['container', 'config', 'acl', 'file', 'log'];
 
 /** A connection that one node should have to another. */
@@ -31,7 +31,7 @@ export interface NodeLink {
   readonly dialed?: { readonly host: string; readonly port: number } | undefined;
 }
 
-/** What the two ends of a link disagree about. */
+/** A setting on which the two ends of a link disagree. */
 export interface LinkMismatch {
   readonly aspect:
     | 'network'

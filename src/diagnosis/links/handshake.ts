@@ -1,4 +1,4 @@
-// Whether the target of a connection accepts it.
+// Checks of whether the target of a connection accepts it.
 
 import { latestEntries } from '../../core/logs/log-causes';
 import { hasDownFlag } from '../../core/model/answers/peer-reports';
@@ -183,7 +183,6 @@ export function protectionMismatch({ kind, from, to }: NodeLink): LinkMismatch |
 
 interface LinkCredentials {
   readonly login: MaskedLogin | undefined;
-  /** The directives that set it. */
   readonly user: string;
   readonly password: string;
 }
@@ -267,7 +266,10 @@ export function isLoginAccepted(link: NodeLink): boolean {
   );
 }
 
-/** For a login that cannot be read, as by address. The target of the link has recorded that it failed. */
+/**
+ * Finds a failed login that the target of the link has recorded, for credentials that cannot be read, as when servers
+ * are watched by address.
+ */
 export function recordedLoginFailure(link: NodeLink, { nodes }: TopologySnapshot): LinkMismatch | undefined {
   const { kind, from, to, dialed } = link;
   if (!dialed || kind === 'bus' || kind === 'redirection' || credentialsOf(link)) return undefined;

@@ -1,4 +1,4 @@
-// Whether a connection arrives at its target.
+// Checks of whether a connection arrives at its target.
 
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import { classifyAddress } from '../../core/model/rules/address-place';
@@ -35,7 +35,7 @@ export const CONNECT_NETWORKS_ADVICE = text(
   'Connect the containers to a common network, or fix the connection between their networks.',
 );
 
-/** @param network undefined if none is known that would do */
+/** @param network undefined if no suitable network is known */
 export const joinRemedy = (nodes: readonly NodeSnapshot[], network: string | undefined): RepairOrAdvice =>
   network === undefined ? CONNECT_NETWORKS_ADVICE : { kind: 'joinNetwork', nodes: idsOf(nodes), network };
 

@@ -7,7 +7,7 @@ import { sortedClusterMembersIn } from './plans/cluster';
 import { claimSameSlot } from './plans/meet';
 import type { RunningRepair } from './repair-context';
 
-/** Replicas reconnect every second, and a master may delay a synchronization for 5 s. In ms. */
+/** Replicas reconnect every second, and a master may delay a synchronization for 5 s. */
 const SYNC_START_TIMEOUT_MS = 15_000;
 
 /**

@@ -33,7 +33,7 @@ export async function refreshExaminedTopology(
 
 const CONDITION_POLL_INTERVAL_MS = 500;
 
-/** After this time, the progress says what is in the way: the caller's own time limit may be shorter than ours. ms */
+/** After this time, the progress message names the obstacle: the caller's own time limit may be shorter than ours. */
 const EXPLAIN_INTERVAL_MS = 10_000;
 
 /** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
@@ -139,10 +139,10 @@ interface CheckContext {
 
 const RECHECK_INTERVAL_MS = 1000;
 
-/** What a repair has set in motion takes a moment to reach all nodes. ms */
+/** The effects of a repair take a moment to reach all nodes. */
 const MIN_GRACE_MS = 3000;
 
-/** How long a problem has to last after a repair to need one of its own, ms. */
+/** How long a problem has to last after a repair to need a repair of its own. */
 const graceMsOf = (rule: string): number =>
   Math.max(MIN_GRACE_MS, ALL_RULES.find(({ id }) => id === rule)?.afterMs ?? 0);
 
@@ -151,7 +151,7 @@ const masterIdsKeyOf = (topology: TopologySnapshot): string =>
     .map(({ node }) => node.id)
     .join();
 
-/** What comes after a check, which may then end before everything has settled. */
+/** The repairs that may follow a check, which can then end before everything has settled. */
 export interface RepairFollowUp {
   /** Another repair is planned already, for which it is enough that the repaired findings are gone. */
   readonly isNextRepairPlanned?: boolean;
@@ -215,7 +215,10 @@ export async function checkRepair(
   }
 }
 
-/** The topology, and those to which its nodes have strayed, like a sentinel that was looked at before it knew its master. */
+/**
+ * The ids of the topology and of any other in which its nodes have ended up, such as a sentinel that was queried before
+ * it knew its master.
+ */
 function topologyIdsHoldingNodesOf(
   topologyBefore: TopologySnapshot,
   topologies: readonly TopologySnapshot[],

@@ -24,7 +24,7 @@ interface NodeSecrets extends Partial<ServerSettings> {
   readonly node: NodeSnapshot;
   readonly directives: readonly ConfigDirective[];
   readonly passwords: readonly KnownPassword[];
-  /** How we log in, which is all that is known of a server that refuses ACL LIST. */
+  /** Our own login, which is all that is known of a server that refuses ACL LIST. */
   readonly ourUser: EligibleUser | undefined;
 }
 

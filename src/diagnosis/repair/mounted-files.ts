@@ -1,5 +1,5 @@
 // Servers write to the files that are mounted from the user's machine: sentinels after every change, data nodes when a
-// sentinel or a repair tells them to. Which files that was is found by comparing them.
+// sentinel or a repair tells them to. The changed files are found by comparing their content.
 
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
@@ -22,7 +22,7 @@ import { passwordsInDirective } from './link-logins';
 interface MountedFile {
   /** On the engine's host. */
   readonly source: string;
-  /** By its container's name, which a recreated one keeps. */
+  /** The container's name, which a recreated container keeps. */
   readonly containerName: string;
   readonly path: string;
   /** Undefined if it does not exist. */
@@ -39,7 +39,7 @@ export const noChangedFiles = async (): Promise<ChangedFiles> => ({ paths: [], r
 
 /**
  * Reads the configuration and cluster files of servers that were created elsewhere.
- * @returns what finds those that have changed since this call
+ * @returns a function that finds the files that have changed since this call
  * @throws Failure
  */
 export async function trackMountedFiles(monitor: NodeControl, { origin, nodes }: TopologySnapshot) {
@@ -78,7 +78,9 @@ const readContent = async (
 ): Promise<string | undefined> =>
   (await readPlainFile(engine, containerName, path))?.content.toString('utf8');
 
-/** Which of these files have changed since they were read. One that cannot be read again is named as unchecked. */
+/**
+ * Finds the files that have changed since they were read. A file that cannot be read again is reported as unchecked.
+ */
 async function findChangedFiles(engine: Engine, files: readonly MountedFile[]): Promise<ChangedFiles> {
   const paths: string[] = [];
   const remarks: Text[] = [];

@@ -105,7 +105,7 @@ const isListedAsReplica = (node: NodeSnapshot, topology: TopologySnapshot): bool
     replication.replicas.some(({ ip, port }) => isNodeAt(node, ip, port)),
   );
 
-/** Refuses a repair if somebody who has a say in it cannot be asked. @throws NoRoute, NoReply */
+/** Refuses a repair if a node whose state matters to it cannot be queried. @throws NoRoute, NoReply */
 async function refuseIfNodesUnqueried(
   monitor: ServerAccess,
   topology: TopologySnapshot,

@@ -39,7 +39,7 @@ export interface FindingPlan {
   readonly plan: RepairPlan;
   /** Empty if there is nothing to choose. */
   readonly strategies: readonly RepairStrategy[];
-  /** What to change in the user's own files or commands, as far as the containers show. See {@link guessedEdits}. */
+  /** The edits for the user's own files or commands, as far as the containers show them. See {@link guessedEdits}. */
   readonly edits: readonly LastingEdit[];
 }
 
@@ -58,16 +58,16 @@ export interface RepairPreview {
   readonly plans: readonly FindingPlan[];
   /** The problems that these plans do not address. */
   readonly remaining: readonly Finding[];
-  /** About the advice that they leave out. */
+  /** Remarks about the advice that the plans leave out. */
   readonly remarks: readonly Text[];
   /** With the patch for the user's files, as far as it is known before the servers are repaired. */
   readonly nextStart: NextStart | undefined;
 }
 
 /**
- * Plans what a repair would do. A finding whose repair is refused or needs a decision does not hold up
- * the others. Changes nothing.
- * @throws Failure or StrategyNeeded if that is so for all of them
+ * Plans what a repair would do. A finding whose repair is refused or needs a decision does not hold up the others.
+ * Changes nothing.
+ * @throws Failure or StrategyNeeded if every repair is refused or needs a decision
  */
 export async function planRepairs(
   app: Application,
@@ -126,7 +126,7 @@ const recreationRemark = (advice: Finding): Text =>
     ),
   );
 
-/** Says which of the owner's choices are left, and how to have them changed all the same. */
+/** Remarks on the owner's deliberate choices that are left alone, and on how to have them changed anyway. */
 export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
   findings
     .filter((one) => isOwnersChoice(one) && findingToRepair(findings, one.id))
@@ -146,7 +146,7 @@ export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
       );
     });
 
-/** Who is refused a repair often tries `down` and `up` next. */
+/** A user whose repair is refused often tries `down` and `up` next. */
 function withLossWarning(failure: Failure, nextStart: NextStart | undefined): Failure {
   const loss = nextStart?.problems.find(({ losesData }) => losesData);
   return loss ? withMoreAdvice(failure, [text('At the next start: {0}', loss.what)], ' ') : failure;

@@ -41,7 +41,7 @@ const SENTINEL_CONFIG_FILE = 'sentinel.conf';
  * Replaces a node's container by a new one with the same data. No acknowledged write is lost, even on failure or
  * cancellation: the data is saved first, and the old container is kept until the new one responds, or takes its place
  * again if the new one cannot have accepted writes.
- * @param remarks gets what the result has to mention, also after a failure
+ * @param remarks receives remarks for the result, also after a failure
  * @throws Failure, Cancelled
  */
 export async function recreateNode(
@@ -233,7 +233,7 @@ export async function settleInterruptedRecreation(
   context.remarks.push(...messages);
 }
 
-/** A discovered container has to be discovered again. ms */
+/** A discovered container has to be discovered again. */
 const REDISCOVERY_TIMEOUT_MS = 30_000;
 
 async function waitUntilListed(

@@ -28,7 +28,7 @@ export async function renewCertificate(context: StepContext, step: RenewCertific
   if (certificate && step.how !== 'atNextStart') await waitUntilServed(context, node, certificate);
 }
 
-/** How long a restarted sentinel may take to accept connections, ms. */
+/** How long a restarted sentinel may take to accept connections. */
 const CERTIFICATE_SERVED_TIMEOUT_MS = 15_000;
 
 /** Findings judge the file, but clients get what the server has loaded. @throws Failure, Cancelled */

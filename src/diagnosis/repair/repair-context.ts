@@ -20,11 +20,11 @@ export interface RepairContext {
 /** A repair whose steps are being carried out. */
 export interface RunningRepair extends RepairContext {
   readonly operation: OperationContext;
-  /** What the result has to mention, also after a failure. Steps add to it. */
+  /** Remarks for the result, also after a failure. Steps add to them. */
   readonly remarks: Text[];
-  /** About the keys whose two values both stay. They fail the repair at its end. */
+  /** A failure for each key of which both values are kept. They fail the repair at its end. */
   readonly conflicts: Failure[];
-  /** Keeps writes from the nodes whose data the repair replaces. */
+  /** Blocks writes on the nodes whose data the repair replaces. */
   readonly writeBlocks: WriteBlocks;
 }
 

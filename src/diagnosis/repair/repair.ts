@@ -49,7 +49,7 @@ export interface RepairOutcome extends RecheckResult {
   readonly summary: Text;
   /** The findings that are gone, and what was done about each. */
   readonly repaired: readonly { readonly finding: Finding; readonly done: Text }[];
-  /** What to change in the user's files or commands where no file could be read. */
+  /** The edits for the user's files or commands, where no file could be read. */
   readonly edits: readonly Text[];
   /** Whether a problem returns without those edits. Edits that only follow advice are optional. */
   readonly needsEdits?: boolean;
@@ -140,7 +140,7 @@ export async function runRepairs(
     throw withRemarks(error, remarks);
   }
   const fileChanges = await findChanges();
-  // A choice may have shown only now, such as that of a replica which was stopped.
+  // A deliberate choice may have become visible only during the repair, such as that of a replica which was stopped.
   const choiceNotes = requestedFinding === undefined ? choiceRemarks(run.check.advice) : [];
   const result = toOutcome(run.appliedPlans, run.check, [
     ...run.remarks,
@@ -187,13 +187,12 @@ interface RepairRun {
   readonly agreedPlans: readonly RepairPlan[];
   /** Whether problems that turn up are repaired too. */
   readonly repairsNewFindings: boolean;
-  /** Whether the files are to be patched, which may cure what no repair of the servers can. */
+  /** Whether the files are to be patched, which may solve problems that no repair of the servers can. */
   readonly hasFilesToFix: boolean;
   readonly appliedPlans: FindingPlan[];
   readonly remarks: Text[];
-  /** The latest examination. */
   check: RecheckResult;
-  /** Set if that examination ended early, because these can be repaired. */
+  /** The plans for the next round, set if the latest recheck ended early because there is more to repair. */
   nextPlans?: UnpreviewedPlans | undefined;
 }
 
@@ -204,8 +203,8 @@ interface UnpreviewedPlans {
 }
 
 /**
- * @param initialFindings what was wrong before the first round
- * @returns why it stopped although repairable problems are left
+ * @param initialFindings the findings before the first round
+ * @returns why the repair stopped although repairable problems are left
  */
 async function runLaterRounds(run: RepairRun, initialFindings: readonly Finding[]): Promise<readonly Text[]> {
   const seenStateKeys = new Set(
@@ -256,7 +255,7 @@ async function tryRound(
   }
 }
 
-/** For a result, which lists what was changed. */
+/** Describes a failure for a result. The result lists what was changed, so any claim that nothing was is removed. */
 function explanationOf({ what, why, next }: Failure, separator = '. '): Text {
   const cause = describeWithCause({ what: withoutNothingChanged(what) ?? what, why });
   const advice = withoutNothingChanged(next);
@@ -294,7 +293,7 @@ const refusalRemark = (refusal: Failure, finding: Finding): Text =>
       )
     : explanationOf(refusal);
 
-/** A position referred to the strategies that the user saw. */
+/** A strategy's position is dropped, because it referred to the list that the user saw. */
 const strategyForLaterRounds = ({ strategy }: RepairRun): StrategyChoice =>
   typeof strategy === 'string' ? strategy : undefined;
 
@@ -331,7 +330,8 @@ function riskRemark(
 
 /**
  * Runs plans one after another, and those that do the same on different nodes together.
- * @param isUnpreviewed whether no preview has shown them. They then take no new risk, and no accepted loss extends to them
+ * @param isUnpreviewed whether no preview has shown the plans. They then take no new risk, and no accepted loss extends
+ * to them
  */
 async function runRound(run: RepairRun, plans: readonly FindingPlan[], isUnpreviewed = false): Promise<void> {
   const { app, topologyBefore, agreedPlans } = run;
@@ -344,7 +344,7 @@ async function runRound(run: RepairRun, plans: readonly FindingPlan[], isUnprevi
     return run.nextPlans !== undefined;
   };
   const groups: FindingPlan[][] = groupBy(plans, (one) => repairMergeKey(one.plan.repair) ?? one);
-  // A change needs a sound topology, so what its process has left behind is repaired first.
+  // Finishing a change needs a sound topology, so the other leftovers of its process are repaired first.
   const orderOf = ([one]: FindingPlan[]): number => Number(one?.plan.repair.kind === 'finishChange');
   groups.sort((a, b) => orderOf(a) - orderOf(b));
   let hasChanged = false;

@@ -36,7 +36,6 @@ const MIGRATE_IDLE_TIMEOUT_MS = 5000;
 
 const REPLY_TIMEOUT_MS = 30_000;
 
-/** Slots searched per pipeline. */
 const SLOTS_PER_PIPELINE = 500;
 
 interface KeyReturnContext {
@@ -48,9 +47,9 @@ interface KeyReturnContext {
   readonly login: Login | undefined;
   readonly context: RepairContext;
   readonly operation: OperationContext;
-  /** Set if keys are protected from eviction. Called with the error if that may be lost. */
+  /** Set if keys are protected from eviction. Called with the error if that protection may be lost. */
   readonly onProtectionLost: ((why: string) => void) | undefined;
-  /** The keys of all slots whose two values both stay. */
+  /** The keys, of all slots, of which both values are kept. */
   readonly undecidedKeys: Buffer[];
   /** The accepted loss of compaction rules, once one was found. */
   readonly lostRules: Text[];
@@ -174,7 +173,7 @@ async function runInDatabase(
 ): Promise<BytesReply | ServerError | undefined> {
   if (database === 0) return (await control.batchBytes(commands, REPLY_TIMEOUT_MS)).at(-1);
   const select = ['SELECT', String(database)];
-  // Asked alone first, because the commands would otherwise run in database 0 after a refusal.
+  // SELECT is sent alone first, because the commands would otherwise run in database 0 after a refusal.
   const [selectReply] = await control.batch([select, ['SELECT', '0']], REPLY_TIMEOUT_MS);
   if (selectReply instanceof ServerError) throw selectReply;
   return (await control.batchBytes([select, ...commands, ['SELECT', '0']], REPLY_TIMEOUT_MS)).at(-2);

@@ -53,7 +53,7 @@ import { sendCommands } from './send-commands';
 /**
  * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in
  * a state from which the repair can be planned anew, so one that failed or was cancelled can be continued.
- * @returns what the result has to mention: backups, and what a restart would undo
+ * @returns remarks for the result: backups, and what a restart would undo
  * @throws Failure when the topology has changed since the plan was shown, or when a step fails; Cancelled between steps
  */
 export async function runRepair(
@@ -149,7 +149,7 @@ function withProgress(
   return addChangesToFailure(failure, [...distinctRemarks, progress]);
 }
 
-/** How long a failover that is under way may delay the end of a hold, ms. */
+/** How long a failover that is under way may delay the end of a hold. */
 const HOLD_RELEASE_TIMEOUT_MS = 20_000;
 
 /** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */
@@ -270,7 +270,7 @@ async function joinNetwork(context: StepContext, step: JoinNetworkStep): Promise
   const engine = await monitor.connect();
   const connect = () =>
     connectNetwork(engine, requireContainer(node).id, network, { address }, operation.signal);
-  // The plan has protected the data of a node that could be asked.
+  // The plan has protected the data of a node that could be queried.
   const reconnectRemarks = isPausedOrCutOff(node)
     ? await reconnectNode(monitor, node, operation, connect)
     : await connect();

@@ -30,7 +30,7 @@ import type { StepContext } from './repair-context';
 
 /**
  * Sends a step's commands to its node, and saves what they change.
- * @returns why a restart may undo that; undefined if nothing was found
+ * @returns why a restart may undo the changes; undefined if no obstacle was found
  * @throws Failure with the node, the command and the server's reply; connection errors
  */
 export async function sendCommands(
@@ -159,8 +159,8 @@ export function fillInLogin(command: RedisCommand, logins: InternalLogins): Redi
 
 /**
  * Ends the writes on a master that a step is about to make a replica because it has no data of its own, and checks that
- * this is still true. As a replica of nobody, it rejects writes for as long as it takes; a pause could expire between the
- * check and the step. A master whose data the user has given up is left to the step.
+ * this is still true. As a replica of nobody, it rejects writes for as long as it takes; a pause could expire between
+ * the check and the step. A master whose data the user has given up is left to the step.
  * @param checkedTopology the topology in which the step was found to be safe
  * @throws Failure if a client has written to it, after making it a master again; NoRoute, NoReply
  */

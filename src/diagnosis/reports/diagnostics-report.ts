@@ -208,7 +208,7 @@ function peerLine(peer: ClusterPeer, openSlotMarkers: readonly string[]): string
   ].join(' ');
 }
 
-/** Everything that somebody who helps needs to know, as Markdown without secrets. */
+/** Returns a diagnosis as Markdown without secrets, with everything that somebody needs in order to help. */
 export function buildDiagnosisReport(
   { monitor, version }: Application,
   { topology, findings, gaps, conditions, access }: Diagnosis,

@@ -62,7 +62,7 @@ function valuesByDirective(lines: readonly string[]): Map<string, string> {
   const values = new Map<string, string>();
   for (const line of lines) {
     const directive = settingNameOf(line);
-    // Compared by words, because a server that rewrites its file adds quotes.
+    // Lines are compared word by word, because a server that rewrites its file adds quotes.
     values.set(directive, `${values.get(directive) ?? ''}${JSON.stringify(splitConfigLine(line))}`);
   }
   return values;

@@ -107,7 +107,7 @@ export interface NodeDetails {
   readonly at: number;
   readonly container: ReadResult<InspectedContainer>;
   readonly server: ReadResult<ServerDetails>;
-  /** Undefined if the node has none. */
+  /** The configuration file; undefined if the node has none. */
   readonly file: NodeConfigFile | undefined;
 }
 

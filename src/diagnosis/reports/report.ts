@@ -127,7 +127,7 @@ const MAX_LOG_LINES = 500;
 
 const MAX_EVENTS = 40;
 
-/** Such as `# +sdown master …`. Older versions log passwords in `+set`. */
+/** Matches an event such as `# +sdown master …`, but not `+set`, in which older versions log passwords. */
 const SENTINEL_EVENT_PATTERN = / [#*] (?!\+set )[+-][a-z]/;
 
 async function readSentinelEvents(

@@ -32,7 +32,7 @@ export interface TopologySetup {
   readonly wiring: Wiring | undefined;
 }
 
-/** What shows that a topology works. */
+/** The observations that show whether a topology works. */
 export interface ReportObservations {
   readonly checks: readonly ReadinessCheck[];
   readonly conditions?: readonly FailoverCondition[];
@@ -68,7 +68,7 @@ export function setupDocument({ at, topology, nodes, wiring }: TopologySetup): R
   };
 }
 
-/** The same, followed by the verification and the failovers. */
+/** The document of `setupDocument`, followed by the verification and the failovers. */
 export function reportDocument(
   setup: TopologySetup,
   { checks, conditions, allowsWrites, activity, sentinelLogs }: ReportObservations,

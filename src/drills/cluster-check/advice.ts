@@ -3,7 +3,7 @@ import { type Text, text } from '../../core/model/text';
 import type { ClusterFinding, KeyLibrary } from './finding';
 import { isSplittable } from './libraries';
 
-/** What would happen on a cluster. */
+/** Describes what would happen on a cluster. */
 export function describeClusterConsequence({
   rule,
   outcome,

@@ -13,23 +13,23 @@ import { ForwardedTraffic } from './forwarded-traffic';
 import { type CheckForwarder, type ForwardRequest, openCheckForwarder } from './forwarder';
 import { MonitorRecorder } from './recorder';
 
-/** What programs send to a topology is being recorded. */
+/** A running recording of the commands that programs send to a topology. */
 export interface ClusterCheckRecording {
   /** Environment variables that lead a program through the forwarder; undefined if there is none. */
   readonly variables: Readonly<Record<string, string>> | undefined;
-  /** How many commands they have sent so far. */
+  /** How many commands the programs have sent so far. */
   commands(): number;
   /** Resolves when the recording has ended. If it broke off, {@link stop} says why. */
   readonly ended: Promise<unknown>;
-  /** Ends it with its result. @throws Failure if it broke off or is empty; Cancelled */
+  /** Ends the recording and returns its result. @throws Failure if it broke off or is empty; Cancelled */
   stop(operation: OperationContext): Promise<ClusterCheck>;
-  /** Ends it without a result. */
+  /** Ends the recording without a result. */
   close(): void;
 }
 
 /** For a program that the caller starts once the recording has begun. */
 export interface CheckedProgramRequest extends ForwardRequest {
-  /** What to do if it does not use the topology. */
+  /** Advice for the case that the program does not use the topology. */
   readonly ifUnused?: Text | undefined;
 }
 

@@ -24,7 +24,7 @@ export type ClusterRule =
 /** A library that chooses key names itself. */
 export type KeyLibrary = 'bull' | 'bee-queue' | 'bottleneck' | 'celery' | 'rq' | 'resque' | 'sidekiq';
 
-/** Who sent a command. Either may be empty. */
+/** The client that sent a command. Its name and its library may be empty. */
 export interface CommandSender {
   readonly name: string;
   /** Its client library, without the version. */
@@ -35,12 +35,12 @@ export interface CommandSender {
 /** One time that a program did something that is not the same on a cluster. */
 export interface ClusterIncident {
   readonly rule: ClusterRule;
-  /** In capitals. */
+  /** The command's name, in capitals. */
   readonly command: string;
-  /** Its keys; or its pattern, channel or database. */
+  /** The command's keys; or its pattern, channel or database. */
   readonly keys: readonly ByteString[];
   readonly sender: CommandSender;
-  /** Of a transaction: the commands in it, and WATCH if it was used. Otherwise the command before. */
+  /** For a transaction, the commands in it, and WATCH if it was used. Otherwise the previous command. */
   readonly context?: readonly string[];
 }
 
@@ -56,7 +56,7 @@ export interface ClusterFinding {
   readonly example: readonly { readonly key: string; readonly slot: number }[];
   readonly hashTag: HashTag | undefined;
   readonly owner: KeyLibrary | undefined;
-  /** Of a transaction: its client, if that has no transactions on a cluster. */
+  /** For a transaction, the name of its client, if that client has no transactions on a cluster. */
   readonly clientWithoutMulti: string | undefined;
   /** Whether it is a flush that looks like the tests' clean-up. */
   readonly isCleanup: boolean;
@@ -71,17 +71,17 @@ export interface RefusedCommand {
   readonly count: number;
 }
 
-/** What a complete recording has shown. */
+/** The result of a complete recording. */
 export interface ClusterCheck {
-  /** Those of the user's programs, without the commands of scripts and those for connecting. */
+  /** The number of commands that the user's programs sent, without the commands of scripts and those for connecting. */
   readonly commands: number;
-  /** The worst first. */
+  /** The findings, the worst first. */
   readonly findings: readonly ClusterFinding[];
   /** Accepted entries that nothing matched. */
   readonly unused: readonly string[];
   /** Nodes that were not running when the recording began. */
   readonly unrecorded: readonly string[];
-  /** Those of them that have run since, so that programs may have used them unseen. */
+  /** The unrecorded nodes that have run since, so that programs may have used them unseen. */
   readonly missed: readonly string[];
   /** How many of the commands passed through the forwarder, which alone sees pipelines and refusals. */
   readonly forwarded: 'all' | 'some' | 'none';

@@ -23,7 +23,7 @@ const MAX_KEYS = 1000;
 /** A connection that always has unanswered commands is judged after this many batches. */
 const MAX_BATCHES = 50;
 
-/** What the forwarder adds to MONITOR: which commands were sent together, and which the server refused. */
+/** The facts that the forwarder adds to MONITOR: which commands were sent together, and which the server refused. */
 export class ForwardedTraffic {
   /** How many commands of programs have passed through, including refused ones. */
   commandCount = 0;
@@ -78,16 +78,20 @@ interface KeyedRequest {
 const requestShapeOf = ({ name, key }: KeyedRequest): string =>
   `${name} ${keyPrefixPatternOf(printableKey(key))}`;
 
-/** Two keys in different slots, and one of those that differ only in numbers. Grouping every key is slow. */
+/**
+ * Picks two keys in different slots, and one of each set of keys that differ only in numbers. Grouping every key is
+ * slow.
+ */
 function sampleKeys(keys: readonly ByteString[]): ByteString[] {
   const byShape = new Map(keys.map((key) => [key.replace(/\d+/g, '0'), key]));
   return [keys[0], findCrossSlotKey(keys), ...byShape.values()].filter((key) => key !== undefined);
 }
 
 /**
- * Finds possible pipelines on one connection. ioredis sends a pipeline in one write, and other commands in one each. But
- * TCP joins writes that follow each other closely, so a batch that arrives together may be either. It is taken for
- * concurrent commands only if their like also arrived alone in the same burst, that is, before all had been answered.
+ * Finds possible pipelines on one connection. ioredis sends a pipeline in one write, and other commands in one each.
+ * But TCP joins writes that follow each other closely, so a batch that arrives together may be either. A batch is taken
+ * for concurrent commands only if similar commands also arrived alone in the same burst, that is, before all had been
+ * answered.
  */
 class PipelineDetector {
   #sender: CommandSender = { name: '', library: '' };

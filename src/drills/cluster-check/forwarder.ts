@@ -31,14 +31,17 @@ export interface ForwardRequest {
 
 /** Stands between a program and the server that it would have used. */
 export interface CheckForwarder {
-  /** Environment variables that lead a program to it. */
+  /** Environment variables that lead a program to the forwarder. */
   readonly variables: Readonly<Record<string, string>>;
   /** Lets the commands that are on their way reach the server, and closes. */
   drain(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Otherwise, programs on other machines or in containers may use the server's port, and would not reach the forwarder. */
+/**
+ * Whether ports are published on loopback only. Otherwise, programs on other machines or in containers may use the
+ * server's port, and would not reach the forwarder.
+ */
 async function isLocalOnly({ monitor }: Application): Promise<boolean> {
   return (
     publishesOnLoopback(monitor, await monitor.connect()) &&

@@ -40,7 +40,7 @@ const FAN_OUT_COMMANDS: readonly (readonly [library: RegExp, commands: RegExp])[
   [/^(?:lettuce|redisson|jedis|glide|SE\.Redis)/i, /^(?:KEYS|SCAN|FLUSH|DBSIZE|SCRIPT|FUNCTION)/],
 ];
 
-/** What becomes of an incident once the program uses the cluster client of its library. */
+/** The outcome of an incident once the program uses the cluster client of its library. */
 export function clusterOutcomeOf(incident: ClusterIncident, owner: KeyLibrary | undefined): ClusterOutcome {
   const { rule, command, sender } = incident;
   switch (rule) {
@@ -76,7 +76,7 @@ function mayBeBatch({ sender: { library }, context = [] }: ClusterIncident): boo
 }
 
 function mayFanOut({ command, keys, sender, context = [] }: ClusterIncident): boolean {
-  // It loads a script when a call has failed, so it may do that on each node.
+  // The client loads a script when a call has failed, so it may do that on each node.
   if (command === 'SCRIPT' && context.includes('EVALSHA')) return true;
   if (command === 'PUBSUB') return keys.some((channel) => channel.startsWith('socket.io'));
   return FAN_OUT_COMMANDS.some(

@@ -27,14 +27,14 @@ const CLIENT_LIST_INTERVAL_MS = 1000;
 export class MonitorRecorder {
   /** Resolves with the cause when the recording ends, also after {@link close}. */
   readonly ended: Promise<unknown>;
-  /** Who waits for the replies that are due on the stream, in order. */
+  /** The callbacks for the replies that are due on the stream, in order. */
   readonly #replyCallbacks: ((refusal?: ServerError) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
   #chunkCount = 0;
 
   private constructor(
     private readonly stream: Duplex,
-    /** For questions, whose replies must not wait behind the backlog. */
+    /** A separate connection for queries, whose replies must not wait behind the backlog. */
     private readonly connection: NodeConnection,
     readonly positions: KeyPositionTable,
     readonly traffic: ServerTraffic,

@@ -10,7 +10,7 @@ export const normalizeCommandName = (name: string): string =>
   callsScript(name) ? name.replace(/SHA|_RO/g, '') : name;
 
 /**
- * What a cluster would not do in the same way, as far as one command shows it.
+ * Finds what a cluster would not do in the same way, as far as one command shows it.
  * @param allowsTaggedSortPatterns whether this server version accepts patterns of SORT that have the key's hash tag
  */
 export function violationsOf(
@@ -44,7 +44,7 @@ const ALL_SHARD_COMMANDS: ReadonlySet<string> = new Set(
   ].flatMap((names) => names.split(' ')),
 );
 
-/** What a cluster refuses only in a transaction or script, because nothing may wait there. */
+/** Finds what a cluster refuses only in a transaction or script, because nothing may wait there. */
 export function atomicViolationsOf({ name, word }: SentCommand): RuleViolation[] {
   const needsAllShards =
     ALL_SHARD_COMMANDS.has(name) || (name === 'FT.CURSOR' && word(1).toUpperCase() === 'READ');
@@ -53,7 +53,10 @@ export function atomicViolationsOf({ name, word }: SentCommand): RuleViolation[]
 
 const NO_CLUSTER_FLAG_PATTERN = /^#![^\n]* flags=(?:[\w-]+,)*no-cluster\b/;
 
-/** Whether it sends a script or a function with the flag `no-cluster`. Later calls show only a digest or a name. */
+/**
+ * Whether the command sends a script or a function with the flag `no-cluster`. Later calls show only a digest or a
+ * name.
+ */
 function forbidsCluster({ name, length, word }: SentCommand): boolean {
   if (name === 'EVAL' || name === 'EVAL_RO') return NO_CLUSTER_FLAG_PATTERN.test(word(1));
   if ((name !== 'SCRIPT' && name !== 'FUNCTION') || word(1).toUpperCase() !== 'LOAD') return false;

@@ -11,7 +11,10 @@ import { type ClusterIncident, type CommandSender, isFlush } from './finding';
 import { clientWithoutMulti } from './libraries';
 import { atomicViolationsOf, normalizeCommandName, violationsOf } from './rules';
 
-/** What clients send to connect and to stay connected. A recording of nothing else says nothing about a program. */
+/**
+ * The commands that clients send to connect and to stay connected. A recording of nothing else says nothing about a
+ * program.
+ */
 const HOUSEKEEPING_COMMANDS = new Set(
   'AUTH CLIENT CLUSTER COMMAND ECHO HELLO INFO PING QUIT READONLY RESET ROLE TIME'.split(' '),
 );
@@ -46,9 +49,11 @@ class KeySet {
 interface ConnectionState {
   sender: CommandSender;
   isInternal: boolean;
-  /** The database that was last reported for it. */
+  /** The database that was last reported for the connection. */
   database: number;
-  /** One that it has selected, and that is not reported yet: the name of the client may still follow. */
+  /**
+   * A database that the connection has selected, and that is not reported yet: the name of the client may still follow.
+   */
   selected?: number | undefined;
   previousCommand: string;
   watched?: KeySet | undefined;
@@ -229,7 +234,10 @@ export class ServerTraffic {
   }
 }
 
-/** A connection may be gone before the server next lists its clients. */
+/**
+ * Takes the name and library from a connection's own commands, because it may be gone before the server next lists its
+ * clients.
+ */
 function updateSender(connection: ConnectionState, command: SentCommand): void {
   if (command.name !== 'CLIENT' && command.name !== 'HELLO') return;
   const [option = '', value = ''] = sliceArgs(command, Math.max(command.length - 2, 1));

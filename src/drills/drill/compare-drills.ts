@@ -23,7 +23,7 @@ import {
 export type ComparedRow = readonly [name: Text, earlier: Text, later: Text];
 
 export interface DrillComparison {
-  /** What changed for the user's programs if both drills had some, and otherwise for the test clients. */
+  /** The change for the user's programs if both drills had some, and otherwise for the test clients. */
   readonly verdict: Text;
   readonly results: readonly ComparedRow[];
   /** The figures of the test clients, if those of the results are about the user's programs. */
@@ -35,8 +35,8 @@ export interface DrillComparison {
 }
 
 /**
- * The drill that says most next to this one: the previous one with the same fault, preferably of the same program, or else
- * the closest in time.
+ * The most useful drill to compare this one with: the previous one with the same fault, preferably of the same program,
+ * or else the closest in time.
  */
 export function findBaselineDrill<D extends DrillOutcome>(drill: D, drills: readonly D[]): D | undefined {
   const otherDrills = drills
@@ -140,7 +140,7 @@ function programsVerdict(earlier: DrillOutcome, later: DrillOutcome): Text {
   return text('Later drill: {0} was interrupted for {1}. Lost writes: {2}.', name, interrupted, lost);
 }
 
-/** Drills do not count shorter waits either. ms */
+/** Drills do not count shorter waits either. */
 const WAIT_TOLERANCE_MS = 250;
 
 function clientsVerdict(longerMs: number): Text {

@@ -10,16 +10,16 @@ export interface DrillDeadline {
   readonly maxProgramOutageMs?: number | undefined;
 }
 
-/** For checking and deleting the keys of the test clients. ms */
+/** The time for checking and deleting the keys of the test clients. */
 export const DRILL_CLEANUP_DURATION_MS = 1000;
 
-/** A replaced master takes about 12 s to become a replica, and twice that on a busy machine. ms */
+/** A replaced master takes about 12 s to become a replica, and twice that on a busy machine. */
 const RECOVERY_DURATION_MS = 25_000;
 
-/** A sentinel that was paused together with the master stays in TILT for 30 s. ms */
+/** A sentinel that was paused together with the master stays in TILT for 30 s. */
 const MACHINE_RECOVERY_DURATION_MS = 45_000;
 
-/** The least time in which a topology can be seen to have recovered. ms */
+/** The least time in which a topology can be seen to have recovered. */
 const MIN_RECOVERY_DURATION_MS = 3000;
 
 /**
@@ -44,10 +44,10 @@ export function latestFaultEnd(
   );
 }
 
-/** How long a program gets from its first command until it works steadily. ms */
+/** How long a program gets from its first command until it works steadily. */
 const STEADY_TIMEOUT_MS = 20_000;
 
-/** For a failover, the longest default hold, and the recovery. ms */
+/** The time for a failover, the longest default hold, and the recovery. */
 const DRILL_DURATION_MS = 60_000;
 
 /** When a run stops waiting for steady work. That wait takes no time that the drill itself may need. ms since 1970 */

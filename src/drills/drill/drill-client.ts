@@ -26,22 +26,21 @@ import { isServerRequestError, targetOf } from '../../topologies/nodes/node-hand
 import { FAULT_KINDS } from '../faults/faults';
 import { countPerInterval } from './drill-result';
 
-/** Pause between two writes, in ms. */
 const WRITE_INTERVAL_MS = 5;
 
-/** How long a write may take before the client gives up and looks for the master again, in ms. */
+/** How long a write may take before the client gives up and looks for the master again. */
 const WRITE_TIMEOUT_MS = 1000;
 
-/** The same for a client that sits out a pause of writes, as most libraries do. This is Lettuce's default, in ms. */
+/** The write timeout of a client that sits out a pause of writes, as most libraries do. This is Lettuce's default. */
 const PATIENT_WRITE_TIMEOUT_MS = 60_000;
 
-/** Pause between two attempts to find a master, in ms. */
+/** The pause between two attempts to find a master. */
 const RETRY_DELAY_MS = 50;
 
-/** Shorter interruptions go unnoticed, and mean nothing on a busy machine. In ms. */
+/** Shorter interruptions go unnoticed, and mean nothing on a busy machine. */
 export const WRITE_GAP_TOLERANCE_MS = 250;
 
-/** Expiry of the keys in seconds, in case the window crashes before deleting them. */
+/** The keys expire, in case the window crashes before deleting them. */
 const KEY_TTL_SECONDS = 3600;
 
 const keyOf = (prefix: string, i: number) => `${prefix}:${i}`;
@@ -88,7 +87,7 @@ export class DrillWriter {
     return elapsedMs < WRITE_GAP_TOLERANCE_MS ? 0 : elapsedMs;
   }
 
-  /** Time since its last interruption, in ms; 0 during one. */
+  /** The time since the writer's last interruption, in ms; 0 during one. */
   get uninterruptedMs(): number {
     return this.waitingMs > 0 ? 0 : performance.now() - (this.#waits.at(-1)?.to ?? Number.NEGATIVE_INFINITY);
   }
@@ -186,7 +185,7 @@ export class DrillWriter {
 /** Finds the node to write a key to. Rejects when no node can tell. */
 type MasterLookup = () => Promise<NodeSnapshot>;
 
-/** How long a node may take to report who is master, in ms. */
+/** How long a node may take to report who is master. */
 const LOOKUP_TIMEOUT_MS = 500;
 
 /** How many nodes of a cluster are asked at once; real clients know only a few as well. */

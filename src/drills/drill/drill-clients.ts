@@ -87,7 +87,7 @@ export class DrillClients {
   /**
    * Stops the clients, checks what they wrote and deletes their keys.
    * @param since start of the measurement (performance.now())
-   * @returns what they noticed, and who is now master where the first of them wrote
+   * @returns the impact on each client, and the present master of the first client's keys
    */
   async stopAndVerify(since: number): Promise<Pick<DrillReport, 'felt' | 'masterAfter'>> {
     this.#hasEnded = true;

@@ -27,7 +27,7 @@ import {
 import { describeRequests, programsHeadline } from './with-programs/program-figures';
 
 /**
- * Reports a drill: how clients were affected, what they were told, what happened meanwhile, and the lessons from it.
+ * Reports a drill: how clients were affected, which errors they got, what happened meanwhile, and the lessons from it.
  */
 export function drillDocument(topologyName: string, report: DrillReport): ReportDocument {
   const { felt, trouble, at, lastedMs, events, programs, shape, run } = report;

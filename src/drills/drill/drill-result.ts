@@ -6,10 +6,10 @@ import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
 import { wasObserved } from '../programs/program-impact';
 import { headlineSentences } from './with-programs/program-figures';
 
-/** Length of the interval covered by one count of writes, ms. */
+/** The length of the interval that one count of writes covers. */
 export const WRITE_COUNT_INTERVAL_MS = 100;
 
-/** Counting starts this long before the fault, so that the report shows normal operation too. ms */
+/** Counting starts this long before the fault, so that the report shows normal operation too. */
 export const PRE_FAULT_DURATION_MS = 1000;
 
 /** Three minutes of counts; later writes are not counted. */
@@ -55,7 +55,10 @@ export function describeFault(drill: DrillOutcome): Text {
     : text('{0}, and {1} failed', faultText, name);
 }
 
-/** How the user's script went wrong, as the end of a sentence; undefined if it succeeded, or if there was none. */
+/**
+ * Describes how the user's script went wrong, as the end of a sentence; undefined if it succeeded, or if there was
+ * none.
+ */
 export function describeScriptFailure({ script }: DrillOutcome): Text | undefined {
   if (!script || script.exitCode === 0) return undefined;
   const duration = formatDuration(script.tookMs);
@@ -76,7 +79,7 @@ export function describeScriptOutcome(drill: DrillOutcome): Text | undefined {
     : text('{0} succeeded after {1}.', script.name, formatDuration(script.tookMs));
 }
 
-/** Unless the drill's `trouble` says it. */
+/** Describes the health at the end, unless the drill's `trouble` already does. */
 export const describeFinalHealth = ({ health, trouble }: DrillOutcome): Text | undefined =>
   trouble ? undefined : health && text('Health at the end: {0}', health);
 
@@ -89,7 +92,10 @@ export const earlyDemotionRemark = (oldMaster: string): Text =>
 /** Whether any of the user's programs was seen working. They then come first, and the test clients are named as such. */
 export const hadPrograms = ({ programs = [] }: DrillOutcome): boolean => programs.some(wasObserved);
 
-/** The same, or whether one was started for the drill: the test clients say nothing about it, even if it was idle. */
+/**
+ * Whether a program was seen working, or one was started for the drill: the test clients say nothing about it, even if
+ * it was idle.
+ */
 export const isAboutPrograms = (drill: DrillOutcome): boolean =>
   hadPrograms(drill) || drill.run !== undefined;
 
@@ -97,7 +103,7 @@ export const isAboutPrograms = (drill: DrillOutcome): boolean =>
 const hadSilentLoss = (impacts: readonly ClientImpact[]): boolean =>
   longestWaitMs(impacts) === 0 && Boolean(lostWrites({ felt: impacts }));
 
-/** What the drill's own clients went through, beside programs of the user. */
+/** Describes the impact on the drill's own clients, for a report that is about the user's programs. */
 export function describeTestClientsOutcome(impacts: readonly ClientImpact[]): Text {
   const waitMs = longestWaitMs(impacts);
   const lost = lostWrites({ felt: impacts });
@@ -156,7 +162,7 @@ function describeLoss(impacts: readonly ClientImpact[]): Text {
   return text('no acknowledged write was lost');
 }
 
-/** What a drill teaches: why clients had to wait or lost writes, and what would change that. */
+/** The lessons of a drill: why clients had to wait or lost writes, and what would change that. */
 export function drillLessons(drill: DrillOutcome): Text[] {
   const { rescue, shape, fault, victim, felt, masterAfter, lastedMs } = drill;
   const lessonTexts: Text[] = [];

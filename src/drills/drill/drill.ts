@@ -33,14 +33,14 @@ export const sharedContainerDrillWarnings = (monitor: Application['monitor'], vi
     text('This affects all servers in container {0}: {1}', container, servers),
   );
 
-/** Adds to the result of a drill how the program that was started for it is doing. */
+/** Adds the state of the program that was started for a drill to the drill's result. */
 export type AddProgramRun = <
   T extends Pick<DrillReport, 'at' | 'programs' | 'demotedEarly'> & { readonly lastedMs?: number },
 >(
   result: T,
 ) => Promise<T & { readonly run: ProgramRun }>;
 
-/** Runs a drill and records it in the timeline, which keeps the report. @throws Failure, Cancelled */
+/** Runs a drill and records it in the activity, which keeps the report. @throws Failure, Cancelled */
 export async function runDrill(
   app: Application,
   topology: TopologySnapshot,
@@ -114,13 +114,13 @@ export interface DrillProposalRequest {
   /** How long the user's programs get to come back, ms. */
   readonly holdMs?: number | undefined;
   readonly finish?: AddProgramRun;
-  /** What the question calls the node, if another one may be chosen later. */
+  /** The name of the node in the confirmation question, if another node may be chosen later. */
   readonly victimName?: Text | undefined;
 }
 
 /**
  * Plans a failure drill.
- * @param through what the programs' connections pass, if anything
+ * @param through the forwarder or endpoint that the programs' connections pass, if any
  * @param runbook not a part of the request, which assistants write
  * @throws Failure
  */
@@ -160,7 +160,7 @@ function stepsWithScript({ name, limitMs }: Runbook, { steps, fault }: DrillPlan
   return fault === 'none' ? steps.with(1, scriptStep) : steps.toSpliced(2, 0, scriptStep);
 }
 
-/** From the moment that a master is considered down until the test clients have written for a while again. ms */
+/** The time from the moment that a master is considered down until the test clients have written for a while again. */
 const TYPICAL_TAKEOVER_DURATION_MS = 5000;
 
 /** Such as "Freeze demo-6381 for about 10 s?" */

@@ -41,7 +41,7 @@ export class EarlyDemotion {
   /** For the report; undefined if the sentinels took their usual time. */
   remark: Text | undefined;
 
-  /** @param traffic that of the endpoint */
+  /** @param traffic the traffic of the endpoint */
   constructor(
     private readonly monitor: ServerAccess,
     private readonly traffic: TrafficLog,
@@ -99,7 +99,7 @@ export class EarlyDemotion {
       return true;
     if (parseProgramClients(String(await this.#run(oldMaster, 'CLIENT', 'LIST')), nodes).length > 0)
       return true;
-    // These count replicas, so their replies change when the old master becomes one.
+    // WAIT and WAITAOF count replicas, so their replies change when the old master becomes one.
     const usedCommands = commandCounts(parseInfo(String(await this.#run(master, 'INFO', 'commandstats'))));
     return usedCommands.has('wait') || usedCommands.has('waitaof');
   }

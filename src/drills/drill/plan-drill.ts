@@ -36,7 +36,7 @@ export interface DrillPlan {
   readonly holdMs: number;
   /** A node that shares its network with the others cannot be disconnected alone. Paused, it is just as silent. */
   readonly pausesInstead: boolean;
-  /** What the user should know beforehand. They are also part of what `rescue` expects. */
+  /** The facts that the user should know beforehand. They are also part of what `rescue` expects. */
   readonly remarks: readonly Text[];
   readonly steps: readonly Text[];
 }
@@ -44,11 +44,11 @@ export interface DrillPlan {
 /** How many masters of a cluster get a client. Beyond the affected one, any master shows what happens to the rest. */
 const MAX_WRITTEN_MASTERS = 3;
 
-/** How long a fault lasts when no failover is expected, ms. */
+/** How long a fault lasts when no failover is expected. */
 const BRIEF_FAULT_DURATION_MS = 5000;
 
 /**
- * Time for the election, the promotion and clients finding the new master: a few seconds, more on a busy machine. ms
+ * The time for the election, the promotion and clients finding the new master: a few seconds, more on a busy machine.
  */
 const TAKEOVER_TIMEOUT_MS = 20_000;
 
@@ -131,7 +131,7 @@ const pausedInsteadRemark = ({ name }: NodeSnapshot): Text =>
     name,
   );
 
-/** What the keys of one client take in two minutes, at 200 keys a second. Bytes. */
+/** The memory that the keys of one client take in two minutes, at 200 keys a second. */
 const DRILL_KEYS_BYTES = 4 * 1024 * 1024;
 
 function memoryLimitRemarks({ name, answer }: NodeSnapshot): Text[] {
@@ -210,12 +210,12 @@ function describeSteps(plan: Omit<DrillPlan, 'steps'>): Text[] {
   ];
 }
 
-/** The servers' defaults, for when the actual values are unknown: sentinel.c (30 s), cluster_legacy.h (15 s). ms */
+/** The servers' defaults, for when the actual values are unknown: sentinel.c (30 s), cluster_legacy.h (15 s). */
 const DEFAULT_DETECTION_TIMEOUT_MS = { sentinel: 30_000, cluster: 15_000 };
 
 const noRecoveryNeeded = (expect: Text): ExpectedRecovery => ({ kind: 'unneeded', expect });
 
-/** What happens when a node is gone for more than a moment. */
+/** Predicts what happens when a node is gone for more than a moment. */
 export function expectedRecoveryOf(
   snapshot: TopologySnapshot,
   node: NodeSnapshot,

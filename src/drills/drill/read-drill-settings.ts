@@ -34,8 +34,8 @@ const COMPARED_SENTINEL_SETTINGS = [
 ];
 
 /**
- * What two drills are compared by: the version and settings of the master that clients write to, those of the
- * sentinels, and the topology's size. Where sentinels disagree, all their values are listed.
+ * Reads the values by which two drills are compared: the version and settings of the master that clients write to,
+ * those of the sentinels, and the topology's size. Where sentinels disagree, all their values are listed.
  * @throws Failure
  */
 export async function readComparedSettings(

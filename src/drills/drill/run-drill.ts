@@ -37,7 +37,7 @@ import type { DrillProgramWatcher, DrillTimes } from './with-programs/drill-prog
 /** A drill also reports several times a second how its clients are doing. */
 export interface DrillWork extends OperationContext, DrillTimes {
   report(line: Text): void;
-  /** Programs that pass through it are judged by their commands and replies. */
+  /** The forwarder or endpoint. Programs that pass through it are judged by their commands and replies. */
   readonly through?: DrilledPrograms | undefined;
   /** Resolves when a program that is still starting works steadily. The drill prepares itself meanwhile. */
   readonly programStarted?: Promise<unknown>;
@@ -45,17 +45,17 @@ export interface DrillWork extends OperationContext, DrillTimes {
   readonly isDisposable?: boolean;
   /** Run once the fault has taken effect. The fault lasts at least until it has ended. */
   readonly runbook?: Runbook | undefined;
-  /** Tells dashboards of its stage, and where the programs are. */
+  /** Tells dashboards the drill's stage, and which nodes the programs use. */
   readonly show?: (changes: Partial<RunningDrill>) => void;
 }
 
-/** Clients count as recovered after this long without an interruption, in ms. */
+/** Clients count as recovered after this long without an interruption. */
 const STABLE_DURATION_MS = 2000;
 
-/** How often it is checked which nodes the programs use, ms. */
+/** How often the drill checks which nodes the programs use. */
 const POSITIONS_INTERVAL_MS = 250;
 
-/** A killed master takes about 12 s to become a replica; a sentinel that was paused stays in TILT for 30 s. In ms. */
+/** A killed master takes about 12 s to become a replica; a sentinel that was paused stays in TILT for 30 s. */
 const RECOVERY_TIMEOUT_MS = 60_000;
 
 /**
@@ -179,10 +179,10 @@ export async function executeDrill(
   }
 }
 
-/** What the phases of a drill work with. */
+/** The objects that the phases of a drill share. */
 interface DrillContext {
   readonly monitor: Provisioner;
-  /** As it was before the fault. */
+  /** The topology as it was before the fault. */
   readonly topology: TopologySnapshot;
   readonly notedChanges: NotedChanges;
   readonly plan: DrillPlan;
@@ -336,7 +336,7 @@ class StillBrokenFailure extends Failure {}
 const describeStillBroken = (nodeName: string): Text =>
   text('{0} is still broken: the drill could not restore it', nodeName);
 
-/** What the user can do if the drill cannot undo its fault. */
+/** Advice for the user, if the drill cannot undo its fault. */
 function restoreAdvice({ fault, processLimit, container }: DrillRecord): Text {
   const { howToEnd } = FAULT_KINDS[fault];
   if (howToEnd) return howToEnd;
@@ -401,6 +401,6 @@ function describeClientState({ waitingMs }: DrillClients): Text {
     : text('Clients can write');
 }
 
-/** Without it, a program that passes would seem ready for a managed service, where the server is replaced. */
+/** Without this remark, a program that passes would seem ready for a managed service, where the server is replaced. */
 const noFailoverRemark = ({ name }: TopologySnapshot): Text =>
   text('No failover was tried, because {0} is a single server. {1}', name, TRY_FAILOVER_ADVICE);

@@ -7,25 +7,25 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { type BackgroundProgram, isWindows } from '../programs/child-program';
 
-/** How long a script may run unless the user gives another limit, ms. */
+/** How long a script may run unless the user gives another limit. */
 export const DEFAULT_SCRIPT_TIMEOUT_MS = 300_000;
 
 /** The user's own procedure, which a drill runs in place of a fault or during one. */
 export interface Runbook {
   /** The name of its file. */
   readonly name: string;
-  /** It is stopped after this time, ms. */
+  /** The script is stopped after this time. */
   readonly limitMs: number;
-  /** Starts it with the variables of the topology. @throws Failure */
+  /** Starts the script with the variables of the topology. @throws Failure */
   start(): Promise<BackgroundProgram>;
 }
 
 /**
- * Runs a script until it exits, its time is up or the operation is canceled, and ends all processes that it has left. The
- * topology is unlocked meanwhile, because a runbook may call our own command line.
+ * Runs a script until it exits, its time is up or the operation is canceled, and ends all processes that it has left.
+ * The topology is unlocked meanwhile, because a runbook may call our own command line.
  * @param since when the drill's measurement began (performance.now())
  * @param sustainFault waits for a moment, and keeps the drill's fault going
- * @throws Failure; what `keepUp` throws
+ * @throws Failure; what `sustainFault` throws
  */
 export function runRunbook(
   { name, limitMs, start }: Runbook,
@@ -107,7 +107,7 @@ export async function scriptCommand(file: string): Promise<[string, ...string[]]
       text('Begin it with a line such as #!/bin/sh.'),
     );
   const { names, options = [] } = interpreter;
-  // A shell takes either for a part of a command, and may still exit with 0.
+  // A shell takes a carriage return or a byte order mark for a part of a command, and may still exit with 0.
   if (names.some(isShell) && source.includes('\r'))
     throw cannotRunFailure(
       file,

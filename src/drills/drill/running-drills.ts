@@ -19,11 +19,11 @@ export interface RunningDrill {
   readonly pausesInstead?: boolean;
   /** The name of the node, once it is chosen. */
   readonly victim?: string;
-  /** What the program is called that was started for it. */
+  /** The name of the program that was started for the drill. */
   readonly command?: string;
   /** When the fault began, ms since 1970. */
   readonly faultAt?: number;
-  /** What it is doing or waiting for. */
+  /** What the drill is doing or waiting for. */
   readonly activity?: Text;
   readonly isCanceling?: boolean;
   readonly programs?: readonly ProgramPosition[];
@@ -47,7 +47,7 @@ interface RunningDrillEntry {
   readonly cancellation: AbortController;
 }
 
-/** What a drill uses to say how it is doing. */
+/** The handle through which a drill reports its state. */
 export interface DrillTracker {
   /** Aborted by {@link RunningDrills.cancel}. */
   readonly canceled: AbortSignal;
@@ -65,7 +65,7 @@ class RunningDrills {
   /** Calls back with the id of each topology whose drill has changed. */
   readonly onChange = this.#changed.subscribe;
 
-  /** The same object until it changes. */
+  /** Returns the same object until the drill's state changes. */
   get(topologyId: string): RunningDrill | undefined {
     return this.#entries.get(topologyId)?.state;
   }
@@ -75,7 +75,9 @@ class RunningDrills {
     this.#entries.get(topologyId)?.cancellation.abort();
   }
 
-  /** Lists a drill while `act` runs. If one is listed already, because its program was started first, this continues it. */
+  /**
+   * Lists a drill while `run` runs. If one is listed already, because its program was started first, this continues it.
+   */
   async track<T>(
     topologyId: string,
     state: RunningDrill,

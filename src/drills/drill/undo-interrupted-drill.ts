@@ -22,7 +22,7 @@ import { FAULT_KINDS } from '../faults/faults';
 import { endFault } from '../faults/inject-fault';
 import { ClientConnections, removeDrillKeys } from './drill-client';
 
-/** Clusters and sentinels that have lost a master need this long to agree on a new one. In ms. */
+/** Clusters and sentinels that have lost a master need this long to agree on a new one. */
 const NEW_MASTER_TIMEOUT_MS = 60_000;
 
 /**

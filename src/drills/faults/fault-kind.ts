@@ -15,11 +15,11 @@ export interface FaultKind {
   readonly textsIfPaused?: FaultTexts;
   /** A clearer name. Stored reports and existing scripts have the original one. */
   readonly alias?: string;
-  /** Explains it to AI assistants. */
+  /** Explains the fault to AI assistants. */
   readonly description: string;
-  /** What a drill with this fault teaches. */
+  /** The lesson that a drill with this fault teaches. */
   readonly lesson?: Text;
-  /** How the user ends it if the drill cannot, unless the drill's record says that. */
+  /** How the user ends the fault if the drill cannot, unless the drill's record says that. */
   readonly howToEnd?: Text;
 
   /** Whether the server's process ends, which then forgets the settings that are only in its memory. */
@@ -29,20 +29,20 @@ export interface FaultKind {
   readonly silences?: true;
   /** Whether a master goes on serving its clients, who then cannot tell that it has been replaced. */
   readonly keepsServing?: true;
-  /** Whether sentinels would replace a master that has it. */
+  /** Whether sentinels would replace a master that has this fault. */
   readonly isTakenForDown?: true;
-  /** Whether it hits all nodes on the same machine of a Swarm. */
+  /** Whether the fault hits all nodes on the same machine of a Swarm. */
   readonly hitsMachine?: true;
-  /** When it ends if the drill does not end it. By default, never. */
+  /** When the fault ends if the drill does not end it. By default, never. */
   readonly endsByItself?: 'atOnce' | 'afterPlannedTime' | 'repeatedly';
-  /** How long it lasts when no failover is expected, if that is longer than usual. ms */
+  /** How long the fault lasts when no failover is expected, if that is longer than usual. */
   readonly durationMs?: number;
 
-  /** Why a running node cannot have it. */
+  /** Returns why a running node cannot have this fault. */
   whyImpossible?(node: NodeSnapshot, topology: TopologySnapshot): Text | undefined;
-  /** Why it would be harmful or pointless now. */
+  /** Returns why the fault would be harmful or pointless now. */
   objection?(facts: NodeDataFacts): Text | undefined;
-  /** What restores service, if that differs from `usual`, which holds for a node that is gone. */
+  /** The recovery that restores service, if it differs from `defaultRecovery`, which holds for a node that is gone. */
   recovery?(
     node: NodeSnapshot,
     defaultRecovery: ExpectedRecovery,
@@ -51,18 +51,21 @@ export interface FaultKind {
 
   /** The settings that the node has while the fault lasts. They are set before `begin`, and set back before `end`. */
   readonly settings?: TemporaryValues;
-  /** Whether it limits the processes of the container, so that the record needs the previous limit. */
+  /** Whether the fault limits the processes of the container, so that the record needs the previous limit. */
   readonly limitsProcesses?: true;
   begin?(victim: VictimControl, record: DrillRecord, context: FaultStartContext): Promise<void>;
-  /** True if the servers show its effect; otherwise what they show instead. */
+  /** Returns true if the servers show the fault's effect; otherwise what they show instead. */
   checkEffect(probe: FaultProbe): Promise<true | string>;
-  /** Waits for a moment, and does what keeps it going. The times are those since it began, at the last call and now. */
+  /**
+   * Waits for a moment, and does what keeps the fault going. The times are those since it began, at the last call and
+   * now.
+   */
   sustain?(victim: VictimControl, beforeMs: number, lastedMs: number): Promise<void>;
   /** Also called by another process, and for a fault that has already ended or never fully began. */
   end?(victim: VictimControl, record: DrillRecord): Promise<void>;
 }
 
-/** What only the process that begins a fault has. */
+/** The context that only the process which begins a fault has. */
 interface FaultStartContext {
   readonly maxFaultMs: number;
   /** Tells the drill that the fault was ended before its time, with the remark for the report. */
@@ -72,7 +75,7 @@ interface FaultStartContext {
 export interface FaultTexts {
   /** The option a user picks. */
   readonly name: Text;
-  /** What it resembles in real life. */
+  /** The real-life event that the fault resembles. */
   readonly analogy: Text;
   /** The question before a drill, with how long the fault lasts. */
   readonly question: (node: TextArg, time: string) => Text;
@@ -90,7 +93,7 @@ interface NodeDataFacts {
   readonly hasOnlyCopy: boolean;
 }
 
-/** What a fault can do to its node. `drills/faults/victim.ts` does it. */
+/** The actions that a fault can apply to its node. `drills/faults/victim.ts` implements them. */
 export interface VictimControl {
   /** A server that has stopped has forgotten its script and what CONFIG SET told it. */
   readonly hasStopped: boolean;
@@ -98,19 +101,19 @@ export interface VictimControl {
   restart(): Promise<void>;
   /** Lets a replica with newer data take over first. */
   start(): Promise<void>;
-  /** These two include the neighbors that the fault hits. */
+  /** `pause` and `unpause` include the neighbors that the fault hits. */
   pause(): Promise<void>;
   unpause(): Promise<void>;
   disconnect(): Promise<void>;
   reconnect(): Promise<void>;
-  /** Separates it from the other nodes, but not from clients. */
+  /** Separates the node from the other nodes, but not from clients. */
   partition(): Promise<void>;
   /** Leaves the rest to the servers: a replaced master discards its writes. */
   heal(): Promise<void>;
   configure(settings: TemporaryValues): Promise<void>;
   /** Resolves when a script that does nothing has begun. */
   startScript(forMs: number, onKilled: () => void): Promise<void>;
-  /** Resolves when it has ended. */
+  /** Resolves when the script has ended. */
   runScript(forMs: number): Promise<void>;
   endScript(): Promise<void>;
   /** Sets how many processes its container may have; -1: any number. */
@@ -124,7 +127,7 @@ export interface VictimControl {
   wait(): Promise<void>;
 }
 
-/** Looks at a node that should have a fault. Each check gives true, or what it saw instead. */
+/** Checks a node that should have a fault. Each check gives true, or what it saw instead. */
 export interface FaultProbe {
   hasExited(): Promise<true | string>;
   isSilent(): Promise<true | string>;

@@ -37,7 +37,7 @@ export const FAULT_DESCRIPTIONS: string = FAULTS.map((fault) => {
  */
 export const DEFAULT_HOLD_DURATION_MS = 20_000;
 
-/** The test clients go on writing meanwhile, about 15 MB each in this time. ms */
+/** The test clients go on writing meanwhile, about 15 MB each in this time. */
 export const MAX_HOLD_DURATION_MS = 600_000;
 
 /** @throws Failure if it is not a time for which a fault can be held */

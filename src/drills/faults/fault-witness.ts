@@ -14,15 +14,15 @@ import { failBeforeFault } from '../drill/read-drill-settings';
 import { FAULT_KINDS, faultDisconnects } from './faults';
 import { runScript } from './scripts';
 
-/** A server that does not reply for this long is silent. A bad connection is only away for a second. ms */
+/** A server that does not reply for this long is silent. A bad connection is only away for a second. */
 const SILENCE_TIMEOUT_MS = 500;
 
 const REPLY_TIMEOUT_MS = 5000;
 
-/** How long a fault may take to show after the engine or the server has accepted it, ms. */
+/** How long a fault may take to show after the engine or the server has accepted it. */
 const EFFECT_TIMEOUT_MS = 5000;
 
-/** Longer than any drill. ms */
+/** This is longer than any drill. */
 const PENDING_PING_TIMEOUT_MS = 3_600_000;
 
 /**

@@ -66,7 +66,7 @@ export const cutOffFault: FaultKind = {
   end: (victim) => victim.reconnect(),
 };
 
-/** @param elapsedMs since the fault began */
+/** @param elapsedMs the time since the fault began */
 const isDisconnectedAt = (elapsedMs: number): boolean => elapsedMs % 4000 < 1000;
 
 export const flakyFault: FaultKind = {
@@ -87,7 +87,7 @@ export const flakyFault: FaultKind = {
   },
   disconnects: true,
   endsByItself: 'repeatedly',
-  // Long enough to be away three times.
+  // This is long enough for three disconnections.
   durationMs: 9000,
   whyImpossible: needsFixedAddress,
   recovery: (node) =>
@@ -113,10 +113,10 @@ export const flakyFault: FaultKind = {
   end: (victim) => victim.reconnect(),
 };
 
-/** A replica reports to its master every second. s */
+/** A replica reports to its master every second. */
 const SILENT_LAG_SECONDS = 2;
 
-/** Unlike `disconnect`, which is stored as `cutOff`, it leaves the node to its clients. */
+/** Unlike `disconnect`, which is stored as `cutOff`, this fault leaves the node reachable for its clients. */
 export const partitionFault: FaultKind = {
   words: {
     name: text('Partition it from the other nodes'),

@@ -34,7 +34,7 @@ export const busyFault: FaultKind = {
   },
 };
 
-/** How long commands have to wait. ms */
+/** How long commands have to wait. */
 const SLOW_SCRIPT_DURATION_MS = 500;
 
 /**

@@ -20,10 +20,10 @@ end
 local deadline = clock() + ARGV[1]
 while clock() < deadline do end`;
 
-/** A command that is not refused at once has begun. ms */
+/** A script that is not refused within this time has begun. */
 const REFUSAL_TIMEOUT_MS = 100;
 
-/** Servers read no commands in the first 5 s of a script (busy-reply-threshold). ms */
+/** Servers read no commands in the first 5 s of a script (busy-reply-threshold). */
 const SCRIPT_KILL_TIMEOUT_MS = 15_000;
 
 /** Runs a long script on a connection of its own. @throws Failure if the node is gone; ServerError if it is refused */
@@ -53,14 +53,14 @@ export async function startScript(
 export async function endScript(monitor: ServerAccess, nodeId: string): Promise<void> {
   const connection = await monitor.connectionTo(nodeId);
   await connection.run(['SCRIPT', 'KILL'], SCRIPT_KILL_TIMEOUT_MS).catch((error: unknown) => {
-    // It has ended by itself, or a sentinel has ended it.
+    // The script has ended by itself, or a sentinel has ended it.
     if (!(error instanceof ServerError && error.code === 'NOTBUSY')) throw error;
   });
 }
 
 /** Runs a short script to its end. @throws NoRoute, NoReply, ServerError */
 export async function runScript(monitor: ServerAccess, victim: NamedNode, forMs: number): Promise<void> {
-  // On a connection of its own: whoever else gets no reply in time closes a shared one.
+  // The script gets a connection of its own, because any other caller that gets no reply in time closes a shared one.
   using connection = openDedicatedConnection(monitor, victim);
   await connection.run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], SCRIPT_KILL_TIMEOUT_MS);
 }

@@ -31,7 +31,7 @@ import type { VictimControl } from './fault-kind';
 import { endScript, runScript, startScript } from './scripts';
 
 /**
- * The node of a drill's record. Its methods throw Failure, NoRoute, NoReply and ServerError.
+ * Controls the node of a drill's record. The methods throw Failure, NoRoute, NoReply and ServerError.
  * @param remarks receives what the user should know, such as that a replica had to become master
  */
 export function createVictimControl(
@@ -110,7 +110,7 @@ export function createVictimControl(
       try {
         await trySaving(master);
       } finally {
-        // At once: no command can be run in the container until then.
+        // The limit is lifted at once, because no command can be run in the container until then.
         await limit(limitAfter);
       }
       if (await lastSaveSucceeded(master))

@@ -119,7 +119,7 @@ export class CommandSummary implements ForwardedCommand {
     return position === this.#nextPosition;
   }
 
-  /** Takes the argument that it {@link needsArgument}. */
+  /** Takes the argument for which {@link needsArgument} was true. */
   takeArgument(arg: string): void {
     const distance = this.#readArgument(arg);
     this.#nextPosition = distance === 0 ? 0 : this.#nextPosition + distance;

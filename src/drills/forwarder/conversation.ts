@@ -25,7 +25,7 @@ const MESSAGE_PATTERN = /^[ps]?message$/;
 
 const MONITOR_LINE_PATTERN = /^\d+\.\d+ \[/;
 
-/** @param end where the frame ends in its chunk @param answered undefined for a message or another push */
+/** @param end where the frame ends in its chunk @param answeredCommand undefined for a message or another push */
 type FrameEndListener = (end: number, answeredCommand: CommandSummary | undefined) => void;
 
 /** Matches the replies on one connection with its commands. */
@@ -63,7 +63,7 @@ export class ReplyMatcher {
     return this.#pendingCommands[this.#head];
   }
 
-  /** Whether it has given up following the streams. */
+  /** Whether the matcher has given up following the streams. */
   get isStopped(): boolean {
     return this.#isStopped;
   }

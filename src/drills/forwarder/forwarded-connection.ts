@@ -5,7 +5,10 @@ import { type AddressTranslation, CommandTranslator, ReplyTranslator } from './t
 
 const LARGE_CHUNK_BYTES = 16 * 1024;
 
-/** What frees a large chunk once it has been written. The garbage collector would let some 70 MB of them pile up first. */
+/**
+ * Returns a callback that frees a large chunk once it has been written. The garbage collector would let some 70 MB of
+ * them pile up first.
+ */
 function releaseCallbackFor({ buffer, length }: Buffer): (() => void) | undefined {
   if (length < LARGE_CHUNK_BYTES || length !== buffer.byteLength) return undefined;
   return () => void (buffer as ArrayBuffer).transfer(0);

@@ -31,9 +31,9 @@ export interface ForwarderOptions {
 export class Forwarder {
   readonly #server: Server;
   readonly #secureContext: SecureContext | undefined;
-  /** Including those that have no link yet. */
+  /** The clients' sockets, including those that have no link yet. */
   readonly #sockets = new Set<Socket>();
-  /** With the names of their nodes. */
+  /** The forwarded connections, with the names of their nodes. */
   readonly #links = new Map<ForwardedConnection, string>();
 
   constructor(private readonly options: ForwarderOptions) {
@@ -83,13 +83,13 @@ export class Forwarder {
       return;
     }
     const { node, stream } = upstream;
-    // A client that has left without a word has no further events.
+    // A client that has left without sending anything has no further events.
     if (socket.destroyed || socket.readableEnded) {
       stream.destroy();
       socket.destroy();
       return;
     }
-    // Only now, so that a client's handshake hangs for as long as that with a frozen server does.
+    // TLS begins only here, so that a client's handshake hangs for as long as that with a frozen server does.
     const secureContext = this.#secureContext;
     const client = secureContext
       ? new TLSSocket(socket, { isServer: true, secureContext }).on('error', (error) =>

@@ -168,7 +168,7 @@ const [ARRAY_BYTE, BULK_BYTE] = Buffer.from('*$');
 
 const INLINE_ARGUMENT_PATTERN = /"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|\S+/g;
 
-/** Hears where the parts of a command end in the current chunk. An inline command has no such parts. */
+/** Is told where the parts of a command end in the current chunk. An inline command has no such parts. */
 export interface CommandBoundsListener {
   onNameEnd(end: number, name: string): void;
   onCommandEnd(end: number): void;

@@ -28,7 +28,10 @@ const AGGREGATE_TYPES = '*>~%|';
 
 const REDIRECTION_PATTERN = /^-(?:(?:MOVED|ASK) \d+|REDIRECT) \S*:\d+\r\n$/;
 
-/** As in redirections, CLUSTER NODES, the messages of sentinels, and INFO. A node may leave its own host out. */
+/**
+ * Matches an address as in redirections, CLUSTER NODES, the messages of sentinels, and INFO. A node may leave its own
+ * host out.
+ */
 const ADDRESS_PATTERN = /(\b\d+\.\d+\.\d+\.\d+|(?<= )(?=:))(:| |,port=|\r\nmaster_port:)(\d+)(?![\d.])/g;
 
 const PORT_FIELD_PATTERN = /^(?:tls-|master-)?port$/;
@@ -77,7 +80,7 @@ function translateArguments(bytes: Buffer, { nodeBehind }: AddressTranslation): 
   return Buffer.from(args.map(serializeResp).join(''), 'latin1');
 }
 
-/** @param describesNode whether it is part of the description of a node that has a forwarder */
+/** @param describesNode whether the value is part of the description of a node that has a forwarder */
 function translateValue(
   value: RespValue,
   portFor: AddressTranslation['portFor'],
@@ -159,7 +162,7 @@ abstract class Translator {
     protected readonly translation: AddressTranslation,
   ) {}
 
-  /** Passes a chunk to the conversation. @param at ms since 1970 @returns what the other side gets */
+  /** Passes a chunk to the matcher. @param at ms since 1970 @returns the bytes that the other side gets */
   translate(chunk: Buffer, at: number): Buffer {
     const output: Buffer[] = [];
     let consumedUpTo = 0;

@@ -2,12 +2,12 @@
 const CONNECTION_NAME_PATTERN =
   /^(.+?):((?:[a-zA-Z\d+/]{4})*(?:[a-zA-Z\d+/]{2}==|[a-zA-Z\d+/]{3}=|[a-zA-Z\d+/]{4}))(?=$|:w:|:qe$)/;
 
-/** Many words are valid Base64, but hardly any decodes to this. */
+/** Many words are valid Base64, but hardly any decodes to text that matches this pattern. */
 const PLAUSIBLE_QUEUE_NAME = /^[\w .{}/@#-]+$/;
 
 interface BullQueue {
   readonly queue: string;
-  /** What the names of all its connections begin with. */
+  /** The prefix that the names of all the queue's connections share. */
   readonly stem: string;
 }
 

@@ -7,7 +7,7 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { waitWhile } from '../../core/wait';
 
-/** How long a program may take to end when its time is up, ms. */
+/** How long a program may take to end when its time is up. */
 export const PROGRAM_EXIT_GRACE_MS = 10_000;
 
 export const isWindows = process.platform === 'win32';
@@ -60,7 +60,7 @@ export function startProcess(program: string, args: readonly string[], options: 
   }
 }
 
-/** As a shell would report it. */
+/** The exit code as a shell would report it. */
 export const shellExitCodeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? 128 + (signal ? constants.signals[signal] : 0);
 
@@ -93,13 +93,13 @@ export function programNameArgsOf([program = '', ...args]: readonly string[]): s
   return hasScript ? [program, first, second] : [program, first];
 }
 
-/** What to call a program. Absolute paths are left out, because CI systems follow a test by its name. */
+/** The label of a program. Absolute paths are left out, because CI systems follow a test by its name. */
 export function commandLabel(argv: readonly string[]): string {
   const [program = '', ...script] = programNameArgsOf(argv);
   return [basename(program), ...script.filter((word) => isPlainWord(word) || isScriptName(word))].join(' ');
 }
 
-/** The same for a line of a shell, without the variables that it sets first: they may hold secrets too. */
+/** The label for a line of a shell, without the variables that the line sets first: they may hold secrets too. */
 export function shellCommandLabel(line: string): string {
   const argv = line
     .trim()
@@ -110,9 +110,9 @@ export function shellCommandLabel(line: string): string {
 
 /** A program that runs until it is stopped. */
 export interface BackgroundProgram {
-  /** Aborted when it has exited, with its exit code as the reason. */
+  /** Aborted when the program has exited, with its exit code as the reason. */
   readonly exited: AbortSignal;
-  /** Ends it, and whatever it has started. */
+  /** Ends the program, and whatever it has started. */
   stop(): Promise<void>;
 }
 
@@ -139,7 +139,7 @@ export async function superviseProgram(
       return false;
     }
   };
-  // It has a process group of its own, so it would outlive a window that is closed during a drill.
+  // The program has a process group of its own, so it would outlive a window that is closed during a drill.
   const kill = (): void => {
     if (!isWindows) signalGroup('SIGKILL');
     // Windows would end a taskkill that is still running together with this process.

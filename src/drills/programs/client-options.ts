@@ -9,7 +9,7 @@ const MAX_NAMES = 1000;
 
 /**
  * The interval at which requests for the slots count as a periodic refresh. Quicker ones follow a start or an error;
- * slower ones are too slow for a failover, as the default of go-redis is. ms
+ * slower ones are too slow for a failover, as the default of go-redis is.
  */
 const REFRESH_INTERVAL_MS = { min: 1000, max: 6000 };
 
@@ -37,7 +37,7 @@ export class ClientBehaviorTracker {
     refreshes.arrivals.add(sentAt);
   }
 
-  /** Hears a connection to a sentinel. */
+  /** Returns the listener for a connection to a sentinel. */
   createSentinelListener(): ConnectionListener {
     let clientName = '';
     return {

@@ -30,13 +30,16 @@ const LISTING_INTERVAL_MS = { changing: 2000, steady: 30_000 };
  */
 const MAX_CLIENTS = 1000;
 
-/** A program that disconnects this soon after a node failed or changed its role probably did so because of that. ms */
+/** A program that disconnects this soon after a node failed or changed its role probably did so because of that. */
 const MAX_FAILURE_AGE_MS = 20_000;
 
-/** How long such a program stays in the list: as long as the dashboard's chart shows the failure. ms */
+/**
+ * How long a program that a failure has driven away stays in the list: as long as the dashboard's chart shows the
+ * failure.
+ */
 const MAX_MISSING_AGE_MS = 5 * 60_000;
 
-/** How long a program stays that has left around a failure of other nodes, ms. */
+/** How long a program stays in the list if it has left around a failure of other nodes. */
 const MAX_QUIT_AGE_MS = 10_000;
 
 const hasExpired = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
@@ -85,7 +88,7 @@ export async function listConnectedPrograms(
   return groupByProgram(await Promise.all(listings));
 }
 
-/** Longer than a server takes to notice that a connection was closed. ms */
+/** This is longer than a server takes to notice that a connection was closed. */
 const CLOSE_NOTICE_DELAY_MS = 200;
 
 /**
@@ -127,7 +130,7 @@ async function clientsOf(monitor: ServerAccess, { id, name }: NodeSnapshot): Pro
   return (await listPrograms(monitor, id, nodes).catch(warnNotListed)) ?? [];
 }
 
-/** What is known of the clients of a responding data node. */
+/** The known clients of a responding data node. */
 interface ClientListing {
   readonly node: string;
   /** The server process and its role. If either changes, its clients are affected. */

@@ -1,4 +1,5 @@
-// What an observer tells the judge. Forwarding and sampling both produce it. Times are in ms since 1970.
+// The evidence that an observer gives to the judge. Forwarding and sampling both produce it. Times are in ms since
+// 1970.
 
 import type {
   ChangedWork,
@@ -27,26 +28,31 @@ export interface WorkEvidence {
   readonly label: string | undefined;
   readonly kind: WorkKind;
   readonly shard: number | undefined;
-  /** False if the observer cannot be sure that it is this program's, or that it is still needed. It then fails nobody. */
+  /**
+   * False if the observer cannot be sure that the work is this program's, or that it is still needed. Such work fails
+   * no program.
+   */
   readonly isCertain: boolean;
-  /** Undefined if it was no regular work before the fault. */
+  /** Undefined if the work was not regular before the fault. */
   readonly baseline: Pick<Baseline, 'perSecond' | 'overdueMs'> | undefined;
-  /** How it has been served since the recovery. A client may resend once what a task that has died had queued. */
+  /**
+   * How the work has been served since the recovery. A client may resend, once, what a task had queued before it died.
+   */
   readonly servedAgain: 'never' | 'once' | 'regularly';
-  /** For how long it has not been served, although it could have been. */
+  /** For how long the work has not been served, although it could have been. */
   readonly quietMs: number;
-  /** When it was first missed, if it is. */
+  /** When the work was first missed, if it is missing. */
   readonly missedSince: number;
-  /** Whether it has met an error or a broken connection since it was last served. */
+  /** Whether the work has met an error or a broken connection since it was last served. */
   readonly isInTrouble: boolean;
   readonly error?: NewWorkError | undefined;
-  /** Set if it is served, but not as before. */
+  /** Set if the work is served, but not as before. */
   readonly change?: ChangedWork['change'] | undefined;
-  /** Whether the client that carried it has reached the new master, if only with other work. */
+  /** Whether the client that carried the work has reached the new master, if only with other work. */
   readonly hasClientMoved: boolean;
   /** Its longest interruption that is over. */
   readonly outage: { readonly from: number; readonly ms: number };
-  /** The node that served it last, and one to which the program is connected for it. */
+  /** The node that served the work last, and one to which the program is connected for it. */
   readonly node: string | undefined;
   readonly connectedTo?: string | undefined;
 }
@@ -79,7 +85,9 @@ export interface ProgramState {
 }
 
 export interface ProgramEvidence extends ProgramState {
-  /** What is measured rather than judged, and the reasons for which the observer may have missed something. */
+  /**
+   * The facts that are measured rather than judged, and the reasons for which the observer may have missed something.
+   */
   readonly facts: ProgramIdentity &
     Pick<ProgramImpact, 'via' | 'connections' | 'perSecond' | 'refusals' | 'work' | 'clients' | 'behavior'> &
     Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands' | 'abandonedWrites'> &
@@ -95,7 +103,7 @@ export interface ProgramEvidence extends ProgramState {
   readonly pauseMs: number;
   /** Whether work that it is missing may go on under another identity. */
   readonly hasLookalike?: boolean;
-  /** Whether it may still be moving, or may still read replies on a connection that it has just left. */
+  /** Whether the program may still be moving, or may still read replies on a connection that it has just left. */
   readonly isMoving: boolean;
   readonly isLingering: boolean;
   /** Whether it may have written to this master before the fault. */

@@ -1,7 +1,7 @@
-/** A client that has no reply after this long is waiting. ms */
+/** A client that has no reply after this long is waiting. */
 export const LATE_REPLY_TOLERANCE_MS = 1000;
 
-/** What is kept of a command that passed through the forwarder. It never includes a value or a password. */
+/** The parts that are kept of a command that passed through the forwarder. They never include a value or a password. */
 export interface ForwardedCommand {
   /** In lower case. */
   readonly name: string;
@@ -32,7 +32,7 @@ export interface ForwardedCommand {
   readonly sentAt: number;
 }
 
-/** What is kept of a reply. */
+/** The parts that are kept of a reply. */
 export interface ForwardedReply {
   /** `queued`: between MULTI and EXEC. `none`: the server sends no reply, as after CLIENT REPLY OFF. */
   readonly kind: 'value' | 'null' | 'error' | 'queued' | 'none';
@@ -48,20 +48,20 @@ export interface ForwardedReply {
   readonly at: number;
 }
 
-/** Hears what is said on one connection. */
+/** Listens to the commands and replies on one connection. */
 export interface ExchangeListener {
   onCommand(command: ForwardedCommand): void;
   /** The commands since the last call have arrived together, and no further one has begun. */
   onBatchEnd?(): void;
   /** Called at most once for each command. Messages and other pushes are no replies. */
   onReply(command: ForwardedCommand, reply: ForwardedReply): void;
-  /** @param channel or the pattern that it matched */
+  /** @param channel the message's channel, or the pattern that it matched */
   onMessage?(channel: string, at: number): void;
   /** The stream cannot be followed any further. Its bytes are still forwarded. */
   onUnknown(why: string): void;
 }
 
-/** Also hears how the connection ends. */
+/** Also listens to how the connection ends. */
 export interface ConnectionListener extends ExchangeListener {
   /** The client has closed at least its own direction. It may still read replies. */
   onClientEnd(at: number): void;

@@ -13,16 +13,16 @@ import type { ExecutedCommand } from './sampled/node-sample';
 /** MONITOR costs a server about as much as its output is long. This allows some 4,000 small commands a second. */
 const MONITOR_OUTPUT_BUDGET = { burstBytes: 1024 * 1024, bytesPerMs: 512 };
 
-/** A node may fail just as it is asked. */
+/** A node may fail just as MONITOR is sent to it. */
 const MAX_ATTEMPTS = 3;
 
 interface MonitoredNode {
   readonly commands: ExecutedCommand[];
-  /** Undefined while it opens. */
+  /** Undefined while the MONITOR connection opens. */
   feed?: CommandFeed;
 }
 
-/** Follows the commands of the nodes that programs use, until one of them refuses or is too busy for it. */
+/** Records the commands of the nodes that programs use, until a node refuses MONITOR or is too busy for it. */
 export class CommandRecorder {
   readonly #nodes = new Map<string, MonitoredNode>();
   readonly #failureCounts = new Map<string, number>();
@@ -32,7 +32,7 @@ export class CommandRecorder {
 
   /**
    * @param isUsed whether a program is connected to the node
-   * @returns what it has executed since the last call; undefined once that is no longer followed
+   * @returns the commands that the node has executed since the last call; undefined once recording has stopped
    */
   take(node: string, target: ServerTarget, isUsed: boolean): ExecutedCommand[] | undefined {
     if (this.#isClosed) return undefined;
@@ -102,12 +102,11 @@ function summarizeCommand(
 /** A sample ends after this time or this much output, which costs a server a few milliseconds. */
 const SAMPLE_LIMITS = { ms: 1500, bytes: 128 * 1024 };
 
-/** Time between two samples, ms. */
 const SAMPLE_INTERVAL_MS = 2000;
 
 /**
- * Finds out which connections call scripts that a node lacks. Its counts cannot tell them from others that use EVALSHA, so
- * while it keeps answering NOSCRIPT, short samples of its commands are taken.
+ * Finds out which connections call scripts that a node lacks. The node's counters cannot tell them from other
+ * connections that use EVALSHA, so while it keeps answering NOSCRIPT, short samples of its commands are taken.
  */
 export class MissingScriptDetector {
   /** The digests that each connection was seen to call, by its address. */

@@ -17,7 +17,7 @@ import { ConnectionLog } from './forwarded/connection-log';
 import type { TrafficLog } from './forwarded/traffic-log';
 import { dialForClient, MASTER_CHECK_INTERVAL_MS, MasterTracker, openTrafficLog } from './forwarding';
 
-/** Has the addresses of the forwarders. */
+/** Access to a topology in which the forwarders' addresses replace those of the nodes. */
 export interface ForwardedAccess extends ProgramAccess {
   readonly forwarders: NodeForwarders;
 }
@@ -80,24 +80,25 @@ export async function forwardNodes(
   };
 }
 
-/** Linux reports "no route to host" after this long, if nothing answers at an address of its own network. ms */
+/** Linux reports "no route to host" after this long, if nothing answers at an address of its own network. */
 const NO_ROUTE_DELAY_MS = 3000;
 
-/** A frozen node accepts connections, but completes no handshake. It is the client that has to give up. ms */
+/** A frozen node accepts connections, but completes no handshake. It is the client that has to give up. */
 const HANDSHAKE_TIMEOUT_MS = 3_600_000;
 
-/** It may still be joining its topology. */
+/** A node that may still be joining its topology. */
 type ForwardedNode = Omit<NodeSnapshot, 'answer'>;
 
 /**
- * A forwarder in front of each node of a topology. Their replies lead clients to each other, never to the nodes. Each has
- * a port of its own: listening on the announced ports would not work for container addresses, on the built-in engine, or
- * after the run has ended. They run in our own process, because drills must read the traffic.
+ * A forwarder in front of each node of a topology. Replies are rewritten to lead clients to other forwarders, never to
+ * the nodes. Each forwarder has a port of its own: listening on the announced ports would not work for container
+ * addresses, on the built-in engine, or after the run has ended. Forwarders run in our own process, because drills must
+ * read the traffic.
  */
 class NodeForwarders {
   readonly #masterTracker: MasterTracker;
   readonly #watcherId: string;
-  /** By the name of the node. They outlive its container, so that a killed node keeps its address. */
+  /** By the name of the node. A forwarder outlives its node's container, so that a killed node keeps its address. */
   readonly #forwarders = new Map<string, Forwarder>();
   /** The port of each forwarder, by that of its node. */
   readonly #forwarderPorts = new Map<number, number>();
@@ -128,7 +129,7 @@ class NodeForwarders {
       this.#closeSilentLinksOfHealedNodes();
       const topology = monitor.store.get(topologyId);
       this.#syncListenersWithContainers(topology);
-      // Nobody sees a connection that is refused.
+      // A forwarder that does not listen cannot see the connections that its port refuses.
       for (const name of this.#refusingNodes) traffic.noteConnectFailure(name);
       if (topology && topology !== this.#lastSnapshot)
         this.update(topology).catch(warnOnError(monitor.log, 'forwarder'));

@@ -18,7 +18,7 @@ import type { ProgramNaming } from './forwarded/program-traffic';
 import { TrafficLog } from './forwarded/traffic-log';
 import type { KeyLocation, KeyState } from './locks/watched-lock';
 
-/** How often the monitor's latest snapshot is checked for another master, ms. */
+/** How often the monitor's latest snapshot is checked for another master. */
 export const MASTER_CHECK_INTERVAL_MS = 100;
 
 /** Asks a master which commands write, and which wait for data. @throws NoRoute, NoReply, ServerError */
@@ -32,9 +32,9 @@ export async function openTrafficLog(
 }
 
 /**
- * Connects to a node on behalf of a client. Never through a tunnel, which would still work while a drill has
+ * Connects to a node on behalf of a client. It never uses a tunnel, which would still work while a drill has
  * disconnected the node.
- * @param handshakeTimeoutMs how long it waits for TLS
+ * @param handshakeTimeoutMs how long to wait for the TLS handshake
  * @throws Error
  */
 export async function dialForClient(
@@ -57,7 +57,7 @@ export const currentMaster = (topology: TopologySnapshot): NodeSnapshot | undefi
 /** Identifies a master's shard by its first slot, which a promoted replica will have too. */
 const firstSlotOf = (node: NodeSnapshot): number => ownSlots(node)[0]?.[0] ?? 0;
 
-/** Tells a traffic log when the master of any shard is replaced, and when it has learned of that. */
+/** Tells a traffic log when the master of any shard is replaced, and when the old master has learned that it was. */
 export class MasterTracker {
   /** The last known master of each shard. */
   #masters = new Map<number, NodeSnapshot>();
@@ -69,7 +69,7 @@ export class MasterTracker {
     const previousMasters = this.#masters;
     const claimingMasters =
       topology.shape === 'cluster' ? votingMasters(topology) : (currentMaster(topology) ?? []);
-    // Of two that claim the same slots, the one with the higher epoch is right, even while it does not respond.
+    // Of two masters that claim the same slots, the one with the higher epoch is right, even while it does not respond.
     const currentMasters = new Map(
       [claimingMasters]
         .flat()

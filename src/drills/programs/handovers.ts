@@ -38,7 +38,7 @@ export const excuseHandedOverWork = (programs: readonly ProgramEvidence[]): Prog
     const excuseWork = ({ work }: ProgramState): WorkEvidence[] =>
       work.map((item) => {
         if (isHandedOver(item)) return { ...item, ...FINISHED_WORK };
-        // It no longer gets the lock.
+        // The program no longer gets the lock.
         return item.change === 'empty' ? { ...item, change: undefined } : item;
       });
     const { atRelease } = program;

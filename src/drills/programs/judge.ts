@@ -53,7 +53,7 @@ export const hasUnrecoveredWork = (program: ProgramState): boolean =>
   stuckWaits(program).length > 0 ||
   (program.locks ?? []).some(({ isDue, stuck }) => isDue || stuck);
 
-/** Whether some of its work has not had the time that it takes to tell if it is back. */
+/** Whether it is too early to tell if some of a program's work is back. */
 export const hasWorkDue = (program: ProgramState): boolean =>
   workInStates(program, 'due').length > 0 || (program.locks ?? []).some(({ isDue }) => isDue);
 
@@ -65,7 +65,7 @@ export interface JudgedPeriod {
   readonly lossy?: readonly string[];
 }
 
-/** What a fault meant for a program. */
+/** Works out how a fault affected a program. */
 export function judgeProgram(program: ProgramEvidence, period: JudgedPeriod): ProgramImpact {
   const { facts, atRelease } = program;
   const waitsAtRelease = atRelease ? findWaitsAtRelease(program, atRelease) : [];
@@ -85,12 +85,12 @@ export function judgeProgram(program: ProgramEvidence, period: JudgedPeriod): Pr
   const seemsAbsent = impact.outcome === 'gone' ? impact.ending !== 'refused' : hung;
   if (seemsAbsent && program.hasLookalike)
     return { ...impact, hung: undefined, ending: undefined, waited: undefined, isAmbiguous: true };
-  // If it sent nothing at all until the fault was undone, it may have stalled, or had nothing to do.
+  // A program that sent nothing at all until the fault was undone may have stalled, or had nothing to do.
   const isUnproven = atRelease?.silentWork !== undefined && hasUnrecoveredWork(atRelease);
   return isUnproven && programVerdict(impact) === 'survived' ? { ...impact, cutShort: true } : impact;
 }
 
-/** What had not reached the new master when the program's time to move was up. */
+/** Returns the work that had not reached the new master when the program's time to move was up. */
 function findWaitsAtRelease(program: ProgramEvidence, atRelease: ProgramState): WaitedWork[] {
   const stuck = stuckWaits(atRelease);
   // If work is still missing after the fault was undone, it was not just waiting for the old master to return.
@@ -104,7 +104,7 @@ function findWaitsAtRelease(program: ProgramEvidence, atRelease: ProgramState): 
   });
 }
 
-/** A report names this much work in each of its lists. */
+/** The most work items that a report names in each of its lists. */
 const MAX_REPORTED_WORK = 20;
 
 function distinctWaits(waits: readonly WaitedWork[]): WaitedWork[] {
@@ -116,7 +116,7 @@ function distinctWaits(waits: readonly WaitedWork[]): WaitedWork[] {
 const labelsOf = (work: readonly Pick<WorkEvidence, 'label'>[]): string[] =>
   [...new Set(work.flatMap(({ label }) => label ?? []))].slice(0, MAX_REPORTED_WORK);
 
-/** Names the work that is not back, and that which could not be judged. */
+/** Names the work that is not back, and the work that could not be judged. */
 function summarizeWork(program: ProgramEvidence): Partial<ProgramImpact> {
   const missingWork = labelsOf([...unrecoveredWork(program), { label: program.silentWork }]);
   const judgedLabels = labelsOf(program.work.filter((one) => workStateOf(one) !== 'unjudged'));
@@ -212,7 +212,7 @@ function recoveredOutcomeOf(
   { at }: JudgedPeriod,
   hung: boolean,
 ): OutcomeFields {
-  // If the wait for a lock also shows in the work that it held up, that is timed more exactly.
+  // If the wait for a lock also shows in the work that it held up, the work's outage is the more exact figure.
   const locksWithLongerOutage = locks.filter((lock) =>
     work.every(({ outage }) => lock.outage.ms > outage.ms + MIN_NOTICEABLE_OUTAGE_MS),
   );

@@ -32,7 +32,7 @@ import type { OldConnectionsMode } from './old-connections';
 const LOOPBACK = '127.0.0.1';
 const ALL_INTERFACES = '0.0.0.0';
 
-/** What containers call the machine that their engine runs on. */
+/** The host name by which containers reach the machine that their engine runs on. */
 const CONTAINER_HOST = 'host.docker.internal';
 
 /** Variables that would lead a program past the endpoint. A provider shows no sentinels either. */
@@ -50,7 +50,7 @@ export interface EndpointRequest {
 export interface OpenEndpoint {
   readonly endpoint: MasterEndpoint;
   readonly address: Address;
-  /** Environment variables that lead programs to it. */
+  /** Environment variables that lead programs to the endpoint. */
   readonly variables: Readonly<Record<string, string>>;
   readonly warning: Text | undefined;
 }
@@ -142,13 +142,13 @@ export async function openEndpoint(
   };
 }
 
-/** How long a new connection waits for the nodes to say who is master. A frozen one never does. ms */
+/** How long a new connection waits for the nodes to say who is master. A frozen node never answers. */
 const ROLE_QUERY_TIMEOUT_MS = 500;
 
-/** A frozen master accepts connections, but completes no handshake. ms */
+/** A frozen master accepts connections, but completes no handshake. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
-/** In a planned failover, the master steps down before the sentinels know of its heir. */
+/** In a planned failover, the master steps down before the sentinels know of its successor. */
 const successorOf = ({ id }: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined =>
   topology.nodes.some((node) => node.id === id && observedRole(node) === 'replica')
     ? authoritativeMaster(topology)
@@ -162,7 +162,10 @@ export class MasterEndpoint {
   readonly #forwarder: Forwarder;
   #master: NodeSnapshot;
   #port = 0;
-  /** The last query of the nodes that a closed connection has caused, and the count of those at its start. */
+  /**
+   * The last query of the nodes that a closed connection has caused, and how many connections the servers had closed
+   * when it began.
+   */
   #roleQuery: { readonly closeCount: number; readonly done: Promise<unknown> } = {
     closeCount: 0,
     done: Promise.resolve(),
@@ -221,7 +224,7 @@ export class MasterEndpoint {
     this.#master = (topology && (currentMaster(topology) ?? successorOf(oldMaster, topology))) ?? oldMaster;
     const now = Date.now();
     if (this.#master.name !== oldMaster.name) this.#onMasterReplaced(oldMaster.name, now);
-    // Only now, so that no connection counts as served that has just been cut off.
+    // This comes after the switch, so that a connection that has just been cut off does not count as served.
     for (const node of topology?.nodes ?? [])
       if (observedRole(node) === 'replica') this.traffic.noteRoleKnown(node.name, now);
   }
@@ -246,7 +249,8 @@ export class MasterEndpoint {
     const { name } = this.#master;
     const stream = await dialForClient(this.monitor, this.#master, HANDSHAKE_TIMEOUT_MS);
     if (name === this.#master.name) return { node: name, stream };
-    // The master changed while we were dialing. #leave has not seen this connection to the old one, so we dial again.
+    // The master changed while we were dialing. #onMasterReplaced has not seen this connection to the old one, so we
+    // dial again.
     stream.destroy();
     return this.#connect();
   }

@@ -32,26 +32,27 @@ import { sampledEvidence, worksSteadily } from './sampled/sampled-evidence';
 import type { ObservationPeriod } from './sampled/sampled-workloads';
 import { withoutNodeConnections } from './sampled/unnamed-nodes';
 
-/** Time between two samples of a node, ms. */
+/** The time between two samples of a node. */
 const SAMPLE_INTERVAL_MS = 250;
 
 /**
- * How long the first sample may take, ms. Programs that it misses count as idle, but a node that is known to be silent must
- * not delay the promotion of its replica.
+ * Programs that the first sample misses count as idle, but a node that is known to be silent must not delay the
+ * promotion of its replica.
  */
 const FIRST_SAMPLE_TIMEOUT_MS = { allRespond: 3000, otherwise: 500 };
 
-/** A program that has not been served for this long may be away. ms */
+/** A program that has not been served for this long may be gone. */
 export const PROGRAM_SILENCE_TOLERANCE_MS = 1000;
 
-/** Programs count as back when none has been away for this long: it takes a second to see whose errors a node counts. ms */
+/**
+ * Programs count as back when none has been gone for this long: it takes a second to see whose errors a node counts.
+ */
 export const RECOVERY_STABLE_DURATION_MS = 2000;
 
-/** How long a node may take to answer, ms. */
 const REPLY_TIMEOUT_MS = 1000;
 
 /**
- * The share of its time that a server may spend on being looked at. With thousands of connections, listing them takes
+ * The share of its time that a server may spend on answering samples. With thousands of connections, listing them takes
  * milliseconds, during which the server does nothing else.
  */
 const MAX_SAMPLING_TIME_SHARE = 0.01;
@@ -123,7 +124,7 @@ export class ProgramObserver {
   #fault: Pick<ObservationPeriod, 'failed' | 'held' | 'workAtRelease'> = {};
   #isStopped = false;
   #blockingCommands: ReadonlySet<string> | undefined;
-  /** Node ids with the time until which they are left alone (performance.now()). */
+  /** By node id: the earliest time of the node's next sample (performance.now()). */
   readonly #nextSampleAt = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
   #shardByNode: ReadonlyMap<string, number> = new Map();
@@ -157,7 +158,7 @@ export class ProgramObserver {
     await Promise.race([this.#sampleDueNodes(), sleep(timeoutMs, undefined, { ref: false })]);
   }
 
-  /** What happened to the programs since an event (ms since 1970). */
+  /** Returns how the programs have fared since an event (ms since 1970). */
   impactsSince(at: number, goneAfterMs?: number): ProgramImpact[] {
     const period = { at, until: Date.now() };
     return this.evidenceSince(at, goneAfterMs)
@@ -165,7 +166,10 @@ export class ProgramObserver {
       .sort(compareImpactsWorstFirst);
   }
 
-  /** What the samples show since an event (ms since 1970). @param goneAfterMs as in {@link ObservationPeriod} */
+  /**
+   * Returns the evidence that the samples hold since an event (ms since 1970).
+   * @param goneAfterMs as in {@link ObservationPeriod}
+   */
   evidenceSince(at: number, goneAfterMs?: number): ProgramEvidence[] {
     const period = { ...this.#period(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
     return sampledEvidence(this.#programLog, this.#replacedMasterWrites.dropped, period).filter(({ facts }) =>
@@ -183,7 +187,10 @@ export class ProgramObserver {
     return this.#replacedMasters.length > 0;
   }
 
-  /** From now on, the regular commands are expected to come again. @param failedMasters the masters that the fault affects */
+  /**
+   * From this call on, the regular commands are expected to come again.
+   * @param failedMasters the masters that the fault affects
+   */
   beginFault(failedMasters: readonly string[]): void {
     this.#fault = { failed: failedMasters };
     this.#programLog.trackers.beginFault(Date.now());
@@ -231,8 +238,8 @@ export class ProgramObserver {
 
   /**
    * To be called right before a fault is undone.
-   * @param faultAt when it began, ms since 1970
-   * @param hadTimeToMove whether programs have had their time to move
+   * @param faultAt when the fault began, ms since 1970
+   * @param hadTimeToMove whether programs have had their time to move to the new master
    */
   endFault(faultAt: number, hadTimeToMove: boolean): void {
     this.#replacedMasterWrites.closeTapsOfCurrentMasters();
@@ -282,7 +289,7 @@ export class ProgramObserver {
     return this.impactsSince(at);
   }
 
-  /** Drops what ended before a time (ms since 1970). */
+  /** Drops the records that ended before a time (ms since 1970). */
   forgetBefore(until: number): void {
     this.#programLog.forgetBefore(until);
   }

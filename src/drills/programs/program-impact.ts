@@ -11,10 +11,10 @@ import { TERMINAL_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { bullQueueOf } from './bullmq';
 
-/** Shorter interruptions cannot be told from the time between two samples. ms */
+/** Shorter interruptions cannot be told from the time between two samples. */
 export const MIN_NOTICEABLE_OUTAGE_MS = 700;
 
-/** Whether it has had its time, and still asks in vain for a lock. */
+/** Whether a program has had its time to recover, and still asks in vain for a lock. */
 export const isLockedOut = ({ stuckLocks = [], cutShort }: ProgramImpact): boolean =>
   !cutShort && stuckLocks.some(({ state }) => state !== 'held');
 
@@ -64,7 +64,7 @@ export function wasObserved(program: ProgramImpact): boolean {
 export const hasTroubledProgram = (programs: readonly ProgramImpact[]): boolean =>
   programs.some((one) => wasObserved(one) && programVerdict(one) !== 'survived');
 
-/** Whether it has neither a client name nor a command to be called by. */
+/** Whether a program has neither a client name nor a command to be called by. */
 export const isUnnamedProgram = ({ name, command }: ProgramIdentity): boolean => name === '' && !command;
 
 /** go-redis adds the version of Go to its name, as in `go-redis(,go1.26.3)`. */
@@ -88,7 +88,7 @@ export function programName({ name, command, library, host }: ProgramIdentity): 
 const LAUNCHER_PATTERN =
   /^(?:(?:ba|da|z)?sh|env|node|python[\d.]*|php[\d.]*|ruby|java|(?:run|start|(?:docker-)?entrypoint)\.(?:sh|cmd|bat))$/;
 
-/** Whether all that it could be called by is a command such as `java` or `run.sh`. */
+/** Whether a program's only name is a generic command such as `java` or `run.sh`. */
 export const hasOnlyLauncherName = ({ name, command = '' }: ProgramIdentity): boolean =>
   name === '' && command.split(' ').every((word) => LAUNCHER_PATTERN.test(word));
 
@@ -107,7 +107,7 @@ export function programTitle(program: ProgramIdentity, programs: readonly Progra
   return library === '' ? text('Your program') : text('Your {0} program', library);
 }
 
-/** A sentence names this much work. */
+/** The most work items that a sentence names. */
 const MAX_LISTED_WORK = 3;
 
 export const formatWorkList = (labels: readonly string[]): Text | string =>
@@ -235,7 +235,7 @@ const PROGRAM_COLUMNS = [
   text('Not judged'),
 ];
 
-/** Where a program's connections come from, and with what. */
+/** Describes the library, user and host of a program's connections. */
 export const describeProgramIdentity = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
   ...(library === '' ? [] : [withoutGoVersion(library)]),
   ...(user === '' || user === 'default' ? [] : [text('as {0}', user)]),
@@ -315,7 +315,6 @@ const FORWARDED_METHOD_TEXT = text(
   'Programs whose connections passed through Topology Lab were judged by their commands and replies; values are not kept. Writes that a replaced master acknowledged count as lost. If the reply took 200 ms or more, or the command may have changed nothing, they count as possibly lost.',
 );
 
-/** How these programs were observed. */
 export function describeObservationMethod(programs: readonly ProgramImpact[]): Text {
   if (!programs.some(({ via }) => via)) return SAMPLED_METHOD_TEXT;
   if (programs.every(({ via }) => via)) return FORWARDED_METHOD_TEXT;

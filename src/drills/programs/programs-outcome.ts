@@ -37,7 +37,10 @@ function headlineLoss({ lostWrites = 0, possiblyLostWrites = 0 }: ProgramImpact)
   return possiblyLostWrites ? text('lost {0} to {1} writes', least, most) : text('lost {0} writes', least);
 }
 
-/** Such as "shop hung for 37 s." If it lost writes, the time includes that in which a replaced master answered it. */
+/**
+ * Such as "shop hung for 37 s." If the program lost writes, the time includes the period in which a replaced master
+ * answered it.
+ */
 function failureSentence(program: ProgramImpact, programs: readonly ProgramImpact[]): Text {
   const { outcome, cutShort, hung, silentMs, pauseMs = MIN_NOTICEABLE_OUTAGE_MS } = program;
   const name = programTitle(program, programs);
@@ -97,7 +100,7 @@ export function summarizePrograms(programs: readonly ProgramImpact[]): Text {
 const mayMissMessages = ({ work = [], silentMs }: ProgramImpact): boolean =>
   silentMs > 0 && work.some((one) => /^[PS]?SUBSCRIBE /.test(one));
 
-/** @param judged those that were seen working, and came back; `only` is the first of them */
+/** @param judged the programs that were seen working, and came back; `firstJudged` is the first of them */
 function passedSentence(
   judged: readonly ProgramImpact[],
   programs: readonly ProgramImpact[],

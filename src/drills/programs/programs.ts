@@ -14,9 +14,9 @@ import { hasTroubledProgram, programName, wasObserved } from './program-impact';
 import { summarizePrograms } from './programs-outcome';
 
 /**
- * Runs an operation that may interrupt the user's programs. What it meant for them is in the timeline when they are back,
- * or have had time enough. The operation's own result waits for that only if it has `onPrograms`.
- * @throws what `act` throws
+ * Runs an operation that may interrupt the user's programs. Its effect on them is added to the activity when they are
+ * back, or have had time enough. The operation's own result waits for that only if it has `onPrograms`.
+ * @throws what `action` throws
  */
 export async function runWhileObservingPrograms<T>(
   app: Application,
@@ -52,7 +52,7 @@ export async function runWhileObservingPrograms<T>(
   }
 }
 
-/** Adds a report to the timeline, unless no program was working. */
+/** Adds a report to the activity, unless no program was working. */
 function addReportToActivity(
   { activity }: Application,
   { id }: TopologySnapshot,
@@ -68,18 +68,18 @@ function addReportToActivity(
   });
 }
 
-/** A failure is noticed this late at most: the nodes are asked once a second. ms */
+/** A failure is noticed this late at most, because the nodes are polled once a second. */
 const MAX_DETECTION_DELAY_MS = 2500;
 
-/** While nothing happens, this much is remembered of what programs did. ms */
+/** How long the programs' history is kept while nothing happens. */
 const MAX_HISTORY_AGE_MS = 60_000;
 
-/** An outage that lasts longer is reported before it is over. ms */
+/** An outage that lasts longer is reported before it is over. */
 const RECOVERY_TIMEOUT_MS = 120_000;
 
 /**
- * Watches the user's programs until the next failure of the topology, whatever its cause, and adds what it meant for them
- * to the timeline.
+ * Watches the user's programs until the next failure of the topology, whatever its cause, and adds its effect on them
+ * to the activity.
  * @returns the report
  * @throws Cancelled; Failure if the topology is removed
  */

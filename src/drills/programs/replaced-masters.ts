@@ -12,10 +12,9 @@ import type { MasterSuccession } from './succession';
 
 /** Collects the writes that masters accept after they have been replaced. */
 export class DroppedWriteCollector {
-  /** The latest tap of each node. */
   readonly #tapByNode = new Map<string, WriteTap>();
   readonly #taps: WriteTap[] = [];
-  /** What no tap has seen, so that only the node's own counts tell. */
+  /** Writes that no tap has seen, and that are known only from the node's own counters. */
   readonly #untappedWrites: DroppedWrites[] = [];
   readonly #lastSampleAt = new Map<string, number>();
   #isClosed = false;
@@ -32,7 +31,10 @@ export class DroppedWriteCollector {
     );
   }
 
-  /** Follows a node's commands from now on. If it refuses, its writes are counted without telling whose they are. */
+  /**
+   * Starts to record a node's commands. If the node refuses MONITOR, its writes are counted without telling whose they
+   * are.
+   */
   async startTap(node: string, connection: NodeConnection, target: ServerTarget): Promise<void> {
     const writeCommands = await this.#loadWriteCommands(node, connection);
     if (!writeCommands || this.#isClosed) return;
@@ -45,7 +47,7 @@ export class DroppedWriteCollector {
       .catch(warnOnError(this.log, `the writes of each program on ${node} cannot be counted`));
   }
 
-  /** Takes in a sample of a node, and what it showed if the node had been replaced. */
+  /** Takes in a sample of a node, with the work that the node did after it was replaced, if any. */
   async addSample(
     sample: NodeSample,
     lateWork: StaleMasterWork | undefined,
@@ -78,7 +80,7 @@ export class DroppedWriteCollector {
       await this.startTap(node, connection, target);
   }
 
-  /** Stops following the nodes that were not replaced after all. */
+  /** Stops recording the nodes that were not replaced after all. */
   closeTapsOfCurrentMasters(): void {
     for (const [node, tap] of this.#tapByNode) {
       if (this.succession.isStaleMaster(node)) continue;
@@ -113,7 +115,7 @@ class WriteTap extends WriteTally {
   readonly #replacedAt: () => number | undefined;
   #feed: CommandFeed | undefined;
   #isListing = false;
-  /** Whether a connection has begun to write since the clients were last asked for. */
+  /** Whether a connection has begun to write since the clients were last listed. */
   #needsClientList = false;
   #relistTimer: NodeJS.Timeout | undefined;
   #isClosed = false;

@@ -45,7 +45,8 @@ export class MasterSuccession {
     else if (replacement) replacement.hasSteppedDown ||= !isMaster;
     if (!previous || previous.isMaster === isMaster) return;
     if (isMaster) {
-      // Say B replaced A, and now A is promoted again. A stays in #replaced: the writes that it dropped are still lost.
+      // Say B replaced A, and now A is promoted again. A stays in #replacements: the writes that it dropped are still
+      // lost.
       const oldMaster = this.#findMasterByReplicationId(previous.replicationId);
       if (oldMaster === undefined) return;
       const isCertain = this.hasSentinels || this.#unreachableNodes.has(oldMaster);

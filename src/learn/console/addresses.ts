@@ -12,14 +12,14 @@ export const addressArgsOf = (node: NodeSnapshot): string => `${hostOf(node) ?? 
 
 export const clusterIdOf = (node: NodeSnapshot): string | undefined => selfPeer(node)?.id;
 
-/** Where a command takes another node's host, which its port follows. */
+/** The index of the argument in which a command takes another node's host, which its port follows. */
 export function hostArgIndex(args: readonly string[]): number | undefined {
   if (isCommand(args, 'REPLICAOF', 'SLAVEOF', 'MIGRATE')) return 1;
   if (isCommand(args, 'CLUSTER MEET', 'FAILOVER TO')) return 2;
   return isCommand(args, 'SENTINEL MONITOR') ? 3 : undefined;
 }
 
-/** Where a command takes a node's id. */
+/** The index of the argument in which a command takes a node's id. */
 export function nodeIdArgIndex(args: readonly string[]): number | undefined {
   if (
     isCommand(args, ...subcommandNames('CLUSTER', 'REPLICATE FORGET REPLICAS SLAVES COUNT-FAILURE-REPORTS'))
@@ -34,7 +34,7 @@ export interface NodeCompletion {
   readonly line: string;
 }
 
-/** The nodes that fit where a line ends in the beginning of an id or an address, in a part of a name, or in a space. */
+/** Completes a line that ends in the beginning of an id or an address, in a part of a node's name, or in a space. */
 export function nodeCompletions(
   line: string,
   from: NodeSnapshot,

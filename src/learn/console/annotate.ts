@@ -5,7 +5,9 @@ import { findNodeAt, nodeAddressOf, runIdOf } from '../../core/model/topology';
 import { clusterIdOf } from './addresses';
 import { splitCommandLine } from './command-line';
 
-/** A piece of a reply, and what to show after it. The pieces together are the printed reply. */
+/**
+ * A piece of a reply, and the node name or decoded text to show after it. The pieces together are the printed reply.
+ */
 export interface ReplyPart {
   readonly text: string;
   readonly node?: string;

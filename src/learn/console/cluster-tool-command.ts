@@ -1,4 +1,4 @@
-/** `redis-cli --cluster`, which is no command of a server: the console runs it in a node's container. */
+/** Parses `redis-cli --cluster`, which is no command of a server: the console runs it in a node's container. */
 
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -35,9 +35,9 @@ export interface ClusterToolCall {
   readonly action: string;
   /** `host:port` */
   readonly addresses: readonly string[];
-  /** What follows them, such as the command of `call`. */
+  /** The arguments after the addresses, such as the command of `call`. */
   readonly operands: readonly string[];
-  /** Each with its values. */
+  /** Each option with its values. */
   readonly options: readonly (readonly string[])[];
 }
 
@@ -79,7 +79,7 @@ export const clusterToolArgs = ({ action, addresses, operands, options }: Cluste
   ...options.flat(),
 ];
 
-/** The call that a line of the console is, if any. */
+/** Parses a line of the console as a call of `redis-cli --cluster`; undefined if it is none. */
 export const parseClusterToolLine = (args: readonly string[]): ClusterToolCall | undefined =>
   args[0] === 'redis-cli' ? parseClusterToolArgs(args.slice(1)) : undefined;
 
@@ -91,7 +91,6 @@ export function splitAddress(address: string): { readonly host: string; readonly
   return host === undefined ? undefined : { host, port: Number(port) };
 }
 
-/** Replaces the node ids in a call. */
 export function replaceNodeIds(call: ClusterToolCall, replace: (id: string) => string): ClusterToolCall {
   const replaceInList = (ids: string): string => (ids === 'all' ? ids : ids.split(',').map(replace).join());
   const replaceInOption = (name: string, value: string): string => {
@@ -135,14 +134,14 @@ export function whyClusterToolCannotRun(
   return call.action === 'call' ? whyNeedsTerminal(call.operands) : undefined;
 }
 
-/** The node at each of its addresses. Its login must go to no other server. */
+/** The node at each address of a call. The topology's login must go to no other server. */
 export const nodesOfCall = (
   { addresses }: ClusterToolCall,
   topology: TopologySnapshot,
 ): (NodeSnapshot | undefined)[] =>
   addresses.map(splitAddress).map((address) => address && findNodeAt(topology, address.host, address.port));
 
-/** What a line of the console may destroy beyond the keys that it names; undefined if nothing. */
+/** Describes what a line of the console may destroy beyond the keys that it names; undefined if nothing. */
 export function describeLineDataLoss(typed: TypedCommand): Text | undefined {
   const call = parseClusterToolLine(typed.args);
   if (!call) return describeCommandDataLoss(typed);

@@ -6,7 +6,7 @@ import { runRedisCli } from '../redis-cli/redis-cli';
 import { type ClusterToolCall, clusterToolArgs } from './cluster-tool-command';
 import type { TypedCommand } from './command-line';
 
-/** `reshard` prints a line for each slot. What it did is at the start, and how it ended is at the end. */
+/** `reshard` prints a line for each slot. Its plan is at the start of the output, and its result at the end. */
 const KEPT_LINES = { first: 60, last: 40 };
 
 const MAX_LINE_LENGTH = 500;
@@ -18,7 +18,7 @@ interface ClusterToolRun extends Omit<TypedCommand, 'args'> {
   readonly call: ClusterToolCall;
   readonly passwords: ReadonlySet<string>;
   readonly signal: AbortSignal;
-  /** Gets all that is shown of the output so far. */
+  /** Gets all lines of the output that are kept so far. */
   onOutput(lines: readonly string[], isCut: boolean): void;
 }
 

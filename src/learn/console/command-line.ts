@@ -21,7 +21,7 @@ export function splitCommandLine(line: string): Uint8Array[] | undefined {
   return args;
 }
 
-/** A line that redis-cli splits into these words. */
+/** A line that redis-cli splits into these arguments. */
 export const joinCommandLine = (args: readonly string[]): string =>
   args.map((word) => (/^[^\s"'\p{Cc}]+$/u.test(word) ? word : configString(word))).join(' ');
 

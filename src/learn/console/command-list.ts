@@ -49,7 +49,7 @@ function syntaxOf(argument: unknown): string {
   return flags.includes('optional') ? `[${syntax}]` : syntax;
 }
 
-/** The subcommand that these words begin with, or else the command. */
+/** The subcommand that these arguments begin with, or else the command. */
 export function findCommand(
   list: readonly ListedCommand[],
   args: readonly string[],

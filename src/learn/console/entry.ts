@@ -1,7 +1,7 @@
 import { isText, type Text } from '../../core/model/text';
 import type { EvidenceMark } from '../exercises/goals/evidence';
 
-/** A command and what came of it. Contains no passwords. Nodes are given by name. */
+/** A command and its result. It contains no passwords. Nodes are given by name. */
 export interface ConsoleEntry {
   readonly id: string;
   /** Grows with each change, so that the newer of two copies can be told. */
@@ -25,11 +25,14 @@ export interface ConsoleEntry {
   /** Lines as redis-cli prints them. */
   readonly reply: readonly string[];
   readonly isCut?: boolean | undefined;
-  /** Set once SUBSCRIBE or MONITOR has begun. It is `running` until it ends, and `dropped` messages precede `reply`. */
+  /**
+   * Set once SUBSCRIBE or MONITOR has begun. The entry is `running` until that ends, and `dropped` messages precede
+   * `reply`.
+   */
   readonly stream?: { readonly dropped: number } | undefined;
   readonly note?: ConsoleNote | undefined;
   readonly path?: KeyPath | undefined;
-  /** What a check shows. */
+  /** The evidence that a check gives for an exercise's report. */
   readonly evidence?: EvidenceMark;
   /** In the first entry of a check: the nodes at that time. Read it with `isLayout`. */
   readonly layout?: unknown;
@@ -45,11 +48,11 @@ export interface ConsoleNote {
   readonly needsTerminal?: boolean;
   /** The command lacks the topology's password, which can be copied. */
   readonly needsPassword?: boolean;
-  /** It only repeats the reply's strings as text, which the console shows beside them. */
+  /** The note only repeats the reply's strings as text, which the console shows beside them. */
   readonly isReading?: boolean;
 }
 
-/** The way of the first key of a command that writes. */
+/** The route that the first key of a write command took through the nodes. */
 export interface KeyPath {
   readonly key: string;
   /** Only in a cluster. */
@@ -64,7 +67,7 @@ export interface KeyPathStop {
   readonly seen: 'redirected' | 'stored' | 'copied' | 'absent' | 'behind' | 'unknown';
 }
 
-/** What a dashboard is told about its console. */
+/** The changes of a console that are sent to its dashboard. */
 export interface ConsoleUpdate {
   /** New and changed entries. */
   readonly entries: readonly ConsoleEntry[];
@@ -74,7 +77,6 @@ export interface ConsoleUpdate {
   readonly unsaved?: string | undefined;
 }
 
-/** How many entries a console shows. */
 export const MAX_CONSOLE_ENTRIES = 200;
 
 export const infoNote = (message: Text): ConsoleNote => ({ what: message, tone: 'info' });

@@ -164,7 +164,7 @@ const pairReplicas: StagePlanner = (snapshot) => {
   const masters = [...ranked].slice(0, EXERCISE_MASTER_COUNT);
   const pairedNodes = masters.flatMap((master) => [master, directReplicasOf(master, snapshot)[0]]);
   const spareNodes = snapshot.nodes.filter((node) => !pairedNodes.includes(node));
-  // Nothing else turns a replica into a master beside its own.
+  // Only a reset turns a replica into a master without replacing its own master.
   if (masters.length < EXERCISE_MASTER_COUNT)
     return spareNodes.slice(-1).map((node) => commandAction(node, 'CLUSTER', 'RESET'));
   const spareSlotOwners = spareNodes.filter((node) => mastersWithSlots.includes(node));
@@ -177,7 +177,7 @@ const pairReplicas: StagePlanner = (snapshot) => {
     .filter((master) => !hasReplica(master))
     .map((master) => selfPeer(master)?.id);
   return spareNodes.flatMap((node, i) => {
-    // Until it has heard that this node is a master, it would refuse.
+    // A node refuses CLUSTER REPLICATE until it has heard that the other node is a master.
     const master = peersOf(node).find(
       ({ id, flags }) => id === unpairedMasterIds[i] && flags.includes('master'),
     );
@@ -185,7 +185,10 @@ const pairReplicas: StagePlanner = (snapshot) => {
   });
 };
 
-/** Each master's third. One that has begun keeps to the third in which it began, whatever order the learner chose. */
+/**
+ * Each master's third of the slots. A master that already has slots keeps to the third in which they begin, whatever
+ * order the learner chose.
+ */
 function slotSharesOf(
   snapshot: TopologySnapshot,
 ): { readonly node: NodeSnapshot; readonly share: SlotRange }[] {
@@ -275,7 +278,7 @@ const STAGES: Readonly<Record<BuiltInStepId, readonly StagePlanner[]>> = {
   ],
 };
 
-/** What to do next for a step, given what the learner has done. Empty while it is up to the servers. */
+/** Plans the next actions of a step, given what the learner has done. There are none while it is up to the servers. */
 export function planExerciseStep(step: BuiltInStepId, snapshot: TopologySnapshot): readonly StepAction[] {
   const failed = step === 'failover' && findFailedMaster(snapshot);
   if (failed) return startActions(snapshot.nodes.filter((node) => node !== failed));

@@ -39,7 +39,7 @@ export interface RejectedCommand extends TypedCommand {
   readonly error: string;
   readonly keys: readonly string[];
   readonly commandList: readonly ListedCommand[];
-  /** If a sentinel has rejected it: the commands of a data node. */
+  /** The commands of a data node, if a sentinel has rejected the command. */
   readonly dataCommands?: readonly ListedCommand[] | undefined;
 }
 
@@ -47,7 +47,7 @@ type ErrorExplainer = (rejected: RejectedCommand) => ConsoleNote | undefined;
 
 /** Why a command was rejected, and what to type instead; undefined if we know no more than the server says. */
 export function explainCommandError(rejected: RejectedCommand): ConsoleNote | undefined {
-  // The others read the state of the servers, in which a learner is meant to find the fault.
+  // The other explainers read the state of the servers, in which a learner is meant to find the fault.
   const lineOnlyExplainers = [
     explainMigrateAuth,
     explainDebugDisabled,
@@ -109,7 +109,7 @@ const explainErrorCode: ErrorExplainer = (rejected) => {
   return explanationText && warningNote(explanationText, node, instead);
 };
 
-/** For the codes that have a single cause: what it is, and what to type on the same node. */
+/** For each error code that has a single cause: the explanation, and the command to type on the same node. */
 const adviceByErrorCode = ({
   node,
   line,
@@ -225,7 +225,7 @@ const explainMigrateAuth: ErrorExplainer = ({ error }) => {
     : undefined;
 };
 
-/** Habits from other languages, and a Chinese input method. */
+/** Explains errors that come from habits of other languages, or from a Chinese input method. */
 const explainPunctuation: ErrorExplainer = ({ args, line, error, node }) => {
   if (line.endsWith(';') && /unknown|invalid|not an integer|syntax/i.test(error))
     return warningNote(text('Commands end without a semicolon.'), node, line.replace(/[; ]+$/, ''));
@@ -380,7 +380,7 @@ function dataNodeFor({ args, topology, dataCommands = [] }: RejectedCommand): No
   );
 }
 
-/** What SENTINEL CONFIG takes. */
+/** The settings that SENTINEL CONFIG takes. */
 const SENTINEL_CONFIG_PATTERN = /^((resolve|announce)-|sentinel-(user|pass)$|loglevel$|\*$)/i;
 
 const explainWrongKindOfNode: ErrorExplainer = (rejected) => {
@@ -398,7 +398,7 @@ const explainWrongKindOfNode: ErrorExplainer = (rejected) => {
       line,
     );
   if (node.intended !== 'sentinel' || closestWord(args[0] ?? '', ['SENTINEL'])) return undefined;
-  // These exist with and without SENTINEL, but only data nodes have keys, and settings such as maxmemory.
+  // SET and CONFIG exist with and without SENTINEL, but only data nodes have keys, and settings such as maxmemory.
   const isForData =
     isCommand(args, 'SET') || (isCommand(args, 'CONFIG') && !SENTINEL_CONFIG_PATTERN.test(args[2] ?? ''));
   if (!isForData && findCommand(commandList, ['SENTINEL', ...args])?.name.includes(' ')) return undefined;

@@ -30,14 +30,14 @@ import { joinCommandLine, type TypedCommand } from './command-line';
 import { type ConsoleNote, infoNote, warningNote } from './entry';
 import { withoutMistakenSuggestion } from './suggestions';
 
-/** What has come of a command so far. */
+/** The effect that a command has had so far. */
 export interface CommandEffect {
   readonly note: ConsoleNote;
-  /** How long after the command to hope for better before the note is shown, ms. */
+  /** How long after the command to wait for a better effect before the note is shown. */
   readonly graceMs: number;
 }
 
-/** @param before the node as it was when the command was sent */
+/** @param nodeBefore the node as it was when the command was sent */
 type EffectCheck = (command: TypedCommand, nodeBefore: NodeSnapshot) => CommandEffect;
 
 const EFFECT_TIMEOUT_MS = 12_000;
@@ -92,7 +92,7 @@ export function needsGossipFirst({ args, node, topology }: TypedCommand): boolea
   );
 }
 
-/** @param commands what to type if another node was meant, and otherwise */
+/** @param commands `correct` is suggested if another node was meant, and `inspect` otherwise */
 function unreachedAddressEffect(
   { node, topology }: TypedCommand,
   host: string,

@@ -7,7 +7,7 @@ import { joinCommandLine, splitCommandLine } from './command-line';
 export interface MaskedLine {
   readonly line: string;
   readonly args: readonly string[];
-  /** The words that were replaced. */
+  /** The arguments that were masked. */
   readonly secrets: readonly string[];
 }
 
@@ -16,7 +16,7 @@ const isNearlyOneOf = (word: string, ...names: string[]): boolean =>
 
 /**
  * Hides what `mask.ts` calls secret. People also mistype the word before a password, and forget a quote.
- * @param knownPasswords passwords that are hidden wherever they are a word
+ * @param knownPasswords passwords that are hidden wherever they are a whole argument
  */
 export function maskLine(line: string, knownPasswords: ReadonlySet<string>): MaskedLine {
   // A Chinese input method types wide spaces, at which a server does not split.

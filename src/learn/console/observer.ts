@@ -14,10 +14,10 @@ import { findCommand, type ListedCommand, parseCommandList } from './command-lis
 import { type ConsoleNote, type KeyPathStop, warningNote } from './entry';
 import { effectCheckFor, needsGossipFirst } from './follow-up';
 
-/** How long a replica gets to catch up with a command, ms. */
+/** How long a replica gets to catch up with a command. */
 const CATCH_UP_TIMEOUT_MS = 1000;
 
-/** How long a pasted command waits for the nodes of a cluster to learn what the commands before it did, ms. */
+/** How long a pasted command waits for the nodes of a cluster to learn what the commands before it did. */
 const GOSSIP_TIMEOUT_MS = 10_000;
 
 interface KeyReplicationState {
@@ -50,7 +50,7 @@ export class CommandInspector {
     return list;
   }
 
-  /** Which words of a command are keys, according to the server. */
+  /** The arguments of a command that are keys, according to the server. */
   async findKeys(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<Buffer[]> {
     if (!findCommand(await this.listCommands(node), command.slice(0, 2).map(decodeUtf8))?.hasKeys) return [];
     const getKeysCommand = ['COMMAND', 'GETKEYS', ...command.map((word) => Buffer.from(word))];

@@ -71,7 +71,7 @@ const CRASHING_COMMANDS = subcommandNames(
   'SEGFAULT PANIC OOM ASSERT RESTART CRASH-AND-RECOVER RELOAD LOADAOF',
 );
 
-/** What a command may destroy beyond the keys that it names; undefined if nothing. */
+/** Describes what a command may destroy beyond the keys that it names; undefined if nothing. */
 export function describeCommandDataLoss(typed: TypedCommand): Text | undefined {
   const { args, node } = typed;
   const isOneOf = (...names: string[]): boolean => isCommand(args, ...names);

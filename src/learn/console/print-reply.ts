@@ -51,7 +51,7 @@ const ESCAPES: Readonly<Record<number, string>> = {
   92: '\\',
 };
 
-/** What would be invisible, or would change how the text around it is displayed. */
+/** Characters that would be invisible, or would change how the text around them is displayed. */
 const NEEDS_ESCAPE = /["\\\p{C}\p{Zl}\p{Zp}]/gu;
 
 const escapeBytes = (bytes: Uint8Array): string => Array.from(bytes, escapeByte).join('');

@@ -6,7 +6,7 @@ import type { TypedCommand } from './command-line';
 import { type ConsoleNote, infoNote } from './entry';
 import { explainUnknownMasterName } from './explain-error';
 
-/** What a reply that is no error leaves unsaid; undefined if nothing. */
+/** Returns a note with what a successful reply leaves unsaid; undefined if nothing. */
 export function noteOnReply(typed: TypedCommand, reply: readonly string[]): ConsoleNote | undefined {
   const { args } = typed;
   const asksForMaster = isCommand(

@@ -51,10 +51,10 @@ export type ConfirmCommand = (question: Text, remarks: readonly Text[]) => Promi
 /** Nodes that disagree about a slot would otherwise send a command back and forth. */
 const MAX_REDIRECTIONS = 5;
 
-/** How often the growing output of redis-cli is shown, ms. */
+/** How often the growing output of redis-cli is shown. */
 const OUTPUT_UPDATE_INTERVAL_MS = 300;
 
-/** One command on its way. */
+/** A command that is being sent. */
 interface CommandAttempt extends TypedCommand {
   readonly command: readonly Uint8Array[];
   readonly masked: MaskedLine;
@@ -62,13 +62,12 @@ interface CommandAttempt extends TypedCommand {
   readonly redirections: (ConsoleRedirection & { readonly from: NodeSnapshot })[];
   /** Pasted commands follow each other without a pause, so each waits until its effect is known. */
   readonly isPasted: boolean;
-  /** From now on, a server may have executed it. */
+  /** Once this is set, a server may have executed the command. */
   isSent: boolean;
-  /** Why the last redirection was not followed. */
   whyNotRedirected?: Text;
 }
 
-/** A topology's console: runs one command at a time on each node, and writes what came of it to the transcript. */
+/** A topology's console: runs one command at a time on each node, and writes its result to the transcript. */
 export class ConsoleSession {
   readonly #app: Application;
   readonly #topologyId: string;
@@ -109,7 +108,7 @@ export class ConsoleSession {
    * @throws Failure
    */
   async replay(): Promise<string> {
-    // Read it first: while the entries load, the new page may replace it with its own input.
+    // The input is read first: while the entries load, the new page may replace it with its own.
     const unsentInput = this.#unsentInput;
     await this.#transcript.replay();
     return unsentInput
@@ -292,7 +291,7 @@ export class ConsoleSession {
       throwIfCancelled(signal);
       return send();
     });
-    // Without its results, which would keep every earlier reply in memory.
+    // The results are dropped, because they would keep every earlier reply in memory.
     this.#lockingCommandsDone = Promise.allSettled([previousCommands, result]).then(() => undefined);
     return result;
   }

@@ -12,7 +12,7 @@ import { type ConsoleEntry, type ConsoleNote, infoNote, warningNote } from './en
 import { type MaskedLine, maskReply } from './hide-passwords';
 import { formatReply } from './print-reply';
 
-/** Messages within this interval reach the dashboard together, ms. */
+/** Messages within this interval reach the dashboard together. */
 const UPDATE_INTERVAL_MS = 200;
 
 export interface StreamSource extends TypedCommand {
@@ -136,7 +136,7 @@ export class StreamTail {
   readonly #messages: (readonly string[])[] = [];
   #lineCount = 0;
   #characterCount = 0;
-  /** Of all messages, kept or not. */
+  /** The number of all messages, kept or not. */
   count = 0;
 
   get dropped(): number {

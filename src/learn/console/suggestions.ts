@@ -112,7 +112,10 @@ function areSlotsFree({ args, topology }: TypedCommand): boolean {
   );
 }
 
-/** The note, without what it suggests if that would be a mistake too: correcting one thing can leave another wrong. */
+/**
+ * Returns the note without its suggested command if that would be a mistake too: correcting one thing can leave another
+ * wrong.
+ */
 export function withoutMistakenSuggestion(
   note: ConsoleNote,
   topology: TopologySnapshot,

@@ -36,7 +36,7 @@ import { ExerciseConnections, excerptOfReply } from './runner/commands';
 import { type ConsoleTranscript, type TranscriptMonitor, transcriptOf } from './transcript';
 
 interface EvidenceCollection {
-  /** Spares most commands a reading of the stored transcript. */
+  /** The ids of the evidence that is recorded. It spares most commands a reading of the stored transcript. */
   readonly collectedIds: Set<string>;
   queue: Promise<void>;
 }
@@ -44,8 +44,8 @@ interface EvidenceCollection {
 const collections = new WeakMap<ConsoleTranscript, EvidenceCollection>();
 
 /**
- * Records what the servers of an exercise now show and its report still lacks. Await it before anything that may end that
- * state. What fails is logged, and tried again next time.
+ * Records the evidence that the servers of an exercise show and its report still lacks. Await it before anything that
+ * may end that state. A failure is logged, and tried again next time.
  */
 export async function collectExerciseEvidence(monitor: TranscriptMonitor, topologyId: string): Promise<void> {
   const progress = monitor.store.get(topologyId)?.exercise;
@@ -123,7 +123,10 @@ class EvidenceProbes {
     private readonly entries: readonly ConsoleEntry[],
   ) {}
 
-  /** Empty unless the replies bear out what the report says of them. @throws Failure, NoRoute, NoReply, Cancelled */
+  /**
+   * Returns no replies unless they bear out what the report says of them.
+   * @throws Failure, NoRoute, NoReply, Cancelled
+   */
   async probe(id: EvidenceId): Promise<RecordedReply[]> {
     const masters = mastersOf(this.topology);
     const replicas = this.topology.nodes.filter((node) => observedRole(node) === 'replica');
@@ -203,7 +206,7 @@ class EvidenceProbes {
     }
   }
 
-  /** The key that was last written in the console, or else any. */
+  /** Reads the key that was last written in the console, or else any key. */
   async #readKey(nodes: readonly NodeSnapshot[]): Promise<RecordedReply[]> {
     const lastWrite = this.entries.findLast(
       (entry) =>
@@ -269,7 +272,7 @@ class EvidenceProbes {
 
 /**
  * Runs an action on containers, and records it for those that belong to an exercise.
- * @param verb Docker's name for it
+ * @param verb Docker's name for the action
  */
 export async function runAndRecordNodeAction<T>(
   monitor: TranscriptMonitor,

@@ -60,7 +60,7 @@ export class ExerciseProgressWriter {
   }
 }
 
-/** The pause between diagnoses while a finding keeps the last step open, ms. */
+/** The pause between diagnoses while a finding keeps the last step open. */
 const DIAGNOSIS_INTERVAL_MS = 2000;
 
 /**

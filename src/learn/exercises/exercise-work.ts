@@ -17,24 +17,24 @@ import { collectExerciseEvidence } from './exercise-evidence';
 import { type NodeLayout, nodeLayoutsOf } from './goals/layout';
 import { transcriptOf } from './transcript';
 
-/** What a learner has done in one exercise, as plain data. */
+/** A learner's work in one exercise, as plain data. */
 export interface ExerciseWork extends ExerciseAttempt {
   readonly layout: readonly NodeLayout[];
   readonly entries: readonly ConsoleEntry[];
 }
 
 export interface ExerciseInProgress {
-  /** It may have been removed, if the work was kept. */
+  /** The topology may have been removed, if the work was stored. */
   readonly topology: Pick<TopologySnapshot, 'id' | 'name'>;
   readonly progress: ExerciseProgress;
   /** As in {@link ExerciseAttempt}. */
   readonly attempts: readonly string[];
-  /** Undefined while it is read from its topology. */
+  /** The stored work; undefined while the work is read from the topology. */
   readonly kept?: ExerciseWork;
 }
 
 /**
- * Changes no server, and works with stopped nodes too.
+ * Reads a learner's work. It changes no server, and works with stopped nodes too.
  * @param diagnosisSignal if it is aborted, the findings stay unchecked
  * @throws Failure
  */

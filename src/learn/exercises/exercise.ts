@@ -29,7 +29,7 @@ export function exerciseSpec({ topology, kind }: ExercisePlan, name: string, ima
   return specFromFields({ image, ...clients, ...topology, name }, name);
 }
 
-/** What must not be shown is not stored either. */
+/** Removes hints and solutions, so that help which must not be shown is not stored either. */
 const withoutHelp = (plan: ExercisePlan): ExercisePlan => ({
   ...plan,
   steps: plan.steps.map(({ hint: _, solution: __, ...step }) => step),
@@ -96,7 +96,10 @@ export async function startExercise(
   return id;
 }
 
-/** Removes an exercise in which nobody has worked. A failure is told, so that it does not hide what happened before. */
+/**
+ * Removes an exercise in which nobody has worked. A failure is reported instead of thrown, so that it does not hide an
+ * earlier error.
+ */
 export const discardExercise = (app: Application, id: string, name: string): Promise<void> =>
   removeTopology(app.monitor, id, { signal: NEVER_ABORTED, step: () => {} }).catch((error: unknown) =>
     app.notify(text('{0} could not be removed: {1}', name, errorMessage(error))),
@@ -111,7 +114,7 @@ async function prepareExercise(
   if (!prepare) return;
   const doing = text('Preparing the exercise');
   operation.step(doing);
-  // What it does and waits for would give a repair away.
+  // Reporting the steps of the preparation would give a repair away.
   await runOperation(app, topology, { doing }, { ...operation, step: () => {} }, (innerOperation) =>
     new ExerciseActionRunner(app, topology.id, innerOperation, { isStrict: true, onReply: () => {} }).perform(
       prepare,

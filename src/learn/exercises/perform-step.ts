@@ -19,7 +19,7 @@ const actionKeyOf = (action: StepAction): string =>
   `${action.node.id} ${action.kind === 'start' ? '' : action.command.join(' ')}`;
 
 /**
- * Does what the learner is shown for a step, each action once, until the servers' state ticks it.
+ * Performs the actions that the learner is shown for a step, each once, until the servers' state completes the step.
  * @throws LossRefused if a node would discard keys of its own; Failure, Cancelled
  */
 export async function performExerciseStep(

@@ -20,7 +20,7 @@ export const exercisePlanOf = (progress: ExerciseProgress): ExercisePlan =>
 export const exerciseTextOf = (progress: ExerciseProgress, planText: LocalizedString): Text =>
   localizedStringToText(planText, notesOf(progress, 'start')[0]?.names);
 
-/** What the open step needs next. */
+/** Returns what the open step is waiting for. */
 export function awaitedPhaseOf(progress: ExerciseProgress): 'preparation' | 'answer' | 'actions' | 'checks' {
   const { done } = progress;
   const { prepare, steps } = exercisePlanOf(progress);
@@ -29,7 +29,7 @@ export function awaitedPhaseOf(progress: ExerciseProgress): 'preparation' | 'ans
   return steps[done]?.actions && notesOf(progress, 'ran', done).length === 0 ? 'actions' : 'checks';
 }
 
-/** What the servers replied to a step's last run of actions, and to its checks. */
+/** The servers' replies to a step's last run of actions, and to its checks. */
 export const stepRepliesOf = (progress: ExerciseProgress, step: number): RecordedReply[] =>
   [notesOf(progress, 'ran', step).at(-1), notesOf(progress, 'done', step)[0]].flatMap(
     (note) => note?.seen ?? [],

@@ -30,7 +30,10 @@ const DIAGNOSIS_TIMEOUT_MS = 1500;
 
 const inEnglish = (planText: LocalizedString): string => render(localizedStringToText(planText));
 
-/** Other texts may be corrected. A copy without help is an exercise of its own, since it is harder. */
+/**
+ * Only the titles identify an exercise, so that its other texts can be corrected. A copy without help is an exercise of
+ * its own, since it is harder.
+ */
 const planIdentityOf = ({ title, topology, help = true, steps }: ExercisePlan): string =>
   JSON.stringify([inEnglish(title), topology.shape, help, steps.map((step) => inEnglish(step.title))]);
 
@@ -63,7 +66,9 @@ async function readStoredResults(
   return results.sort((a, b) => b.kept.at - a.kept.at);
 }
 
-/** Each attempt once, as its topology has it if that exists, and with all attempts at its exercise. */
+/**
+ * Lists each attempt once, with the ids of all attempts at its exercise. The live topology wins over a stored result.
+ */
 function mergeAttempts(
   live: readonly Omit<ExerciseInProgress, 'attempts'>[],
   stored: readonly ExerciseInProgress[],

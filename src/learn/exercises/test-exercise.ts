@@ -13,12 +13,12 @@ import { runExerciseChecks } from './runner/checks';
 import { answerQuestion, doExerciseStep, runStepActions, waitForStep } from './runner/runner';
 
 export interface TestedStep {
-  /** Undefined if it began unsolved, and its solution solved it. */
+  /** Undefined if the step began unsolved, and its solution solved it. */
   readonly problem?: Text;
   readonly ms: number;
 }
 
-/** The author needs the solutions, and how a reply differs instead of the words for the learner. */
+/** The author needs the solutions, and has to see how a reply differs instead of the message for the learner. */
 const planForAuthor = (plan: ExercisePlan): ExercisePlan => ({
   ...JSON.parse(JSON.stringify(plan, (field, value) => (field === 'missing' ? undefined : value))),
   help: true,

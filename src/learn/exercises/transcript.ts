@@ -126,7 +126,7 @@ interface StoredTranscript {
   readonly topologyExists: boolean;
 }
 
-/** What all windows have recorded during a topology's exercise. @throws Failure */
+/** Reads the entries that all windows have recorded during a topology's exercise. @throws Failure */
 async function readTranscript(engine: Engine, topologyId: string): Promise<StoredTranscript> {
   const topologyVolumes = (await listTopologyVolumes(engine)).filter(
     ({ labels }) => labels[LABEL.topology] === topologyId,
@@ -145,7 +145,7 @@ async function readTranscript(engine: Engine, topologyId: string): Promise<Store
 }
 
 /**
- * Adds entries to the stored ones, in the way of timeline-volumes.ts: a new volume gets all entries before the volumes
+ * Adds entries to the stored ones, as is done for the stored activity: a new volume gets all entries before the volumes
  * that were read are removed, so neither a crash nor another window loses any.
  * @throws Failure
  */

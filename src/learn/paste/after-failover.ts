@@ -1,4 +1,4 @@
-/** The sentinels here may promote another replica than the author's did. The two replicas then change places. */
+/** The sentinels here may promote another replica than the author's did. The two replicas are then swapped. */
 
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { dataNodes, masterChosenBySentinels, observedRole } from '../../core/model/topology';
@@ -35,10 +35,10 @@ export function rematchAfterFailover(paste: MatchedPaste): { matched: MatchedPas
   return { matched: toMatchedPaste(paste, servers), names };
 }
 
-/** The replica here whose server is the master in the text, until its next failover. */
+/** Finds the replica here whose server is the master in the text, until the text's next failover. */
 function findPromotedInText(paste: MatchedPaste, master: NodeSnapshot): NodeSnapshot | undefined {
   const { commands, interruptions, topology, progress, chosen } = paste;
-  // What the user has chosen stays.
+  // A node that the user has chosen is never swapped.
   const nodeOf = (alias: Alias = '') => (Object.hasOwn(chosen, alias) ? undefined : paste.nodeOf(alias));
   const failovers = interruptions.filter(({ action }) => action !== 'start');
   const isPast = (one: TutorialInterruption): boolean =>

@@ -69,7 +69,7 @@ export const aliasLabel = (alias: Alias): string =>
 /** Sentinels listen on 26379 and the ports near it. */
 export const isSentinelPort = (port: number | undefined): boolean => Math.floor((port ?? 0) / 1000) === 26;
 
-/** What a line says about one server: a container or a node id, and its other aliases. */
+/** The aliases that a line gives for one server: a container or a node id, and its other aliases. */
 export interface AliasFact {
   readonly subject: Alias;
   readonly aliases: readonly Alias[];
@@ -79,7 +79,7 @@ export interface AliasFact {
 
 const IP_PATTERN = /\b\d{1,3}(?:\.\d{1,3}){3}\b/;
 
-/** A cluster's bus port is the higher one. */
+/** Returns the alias of the lowest published port in a line. A cluster's bus port is the higher one. */
 export function publishedPortAliases(line: string, pattern: RegExp): Alias[] {
   const ports = [...line.matchAll(pattern)].map(([, port]) => Number(port));
   return ports.length > 0 ? [`:${Math.min(...ports)}`] : [];

@@ -23,21 +23,21 @@ export type CommandLocation = Pick<
   'server' | 'database' | 'visit' | 'mayHaveMoved' | 'isAtDefault'
 >;
 
-/** What the lines below are sent to. */
+/** The destination of the lines that follow. */
 type CliSession =
   | { readonly kind: 'none' }
   /** A heading has named the server. */
   | { readonly kind: 'heading'; readonly server: Alias }
-  /** `shows`: the address in its prompt. Inside a container, that says nothing about the server. */
+  /** `promptAddress` is the address in its prompt. Inside a container, that says nothing about the server. */
   | {
       readonly kind: 'open';
       readonly server: Alias;
       readonly promptAddress: Alias;
       readonly database: number | undefined;
 
-      /** Only a sentence has opened it, so a prompt knows better. */
+      /** Only a sentence has opened the session, so a prompt overrides it. */
       readonly isTentative?: boolean;
-      /** The sentence that has opened it. */
+      /** The sentence that has opened the session. */
       readonly sentence?: string;
     };
 
@@ -45,7 +45,7 @@ type CliSession =
 type OpenShell =
   | { readonly kind: 'unknown' }
   | { readonly kind: 'machine'; readonly name: string }
-  /** `from` is the name in the prompt outside the container, and `shows` the one inside. */
+  /** `outerHost` is the name in the prompt outside the container, and `innerHost` the one inside. */
   | {
       readonly kind: 'container';
       readonly name: Alias;
@@ -129,7 +129,7 @@ export class AuthorTracker {
       this.#session = NO_SESSION;
     this.#shell = { kind: 'machine', name: machine };
     if (!this.host) return;
-    // The prompt knows better than a heading.
+    // The prompt overrides a heading.
     if (this.#session.kind === 'heading') this.#session = NO_SESSION;
     this.#mayHaveMoved = false;
     this.#visit = {};

@@ -32,7 +32,7 @@ export class PasteCautions {
   #isClusterCreated = false;
   /** Whether a `--cluster create` above has more servers than there are nodes. */
   #isClusterMissing = false;
-  /** What SENTINEL MONITOR and REMOVE above have done, by node and name of the master. */
+  /** Whether a master is monitored after the SENTINEL MONITOR and REMOVE commands above, by node and master name. */
   readonly #monitors = new Map<string, boolean>();
 
   #previous: PastedCommand | undefined;
@@ -88,7 +88,7 @@ export class PasteCautions {
     return isCommand(args, 'CLUSTER') && !isCluster ? text('this topology is not a cluster') : undefined;
   }
 
-  /** @param sentArgs what reaches the servers */
+  /** @param sentArgs the command that reaches the servers */
   #explainHarm(
     sentArgs: readonly string[],
     args: readonly string[],
@@ -157,7 +157,7 @@ export class PasteCautions {
   }
 }
 
-/** What the text itself leaves open. */
+/** Describes what the text itself leaves unclear about a command. */
 function describeDoubt(command: PastedCommand): Text | undefined {
   const { line, args, doubt, form, database } = command;
   if (doubt === 'comment') return text('may be a comment');
@@ -176,7 +176,7 @@ function describeDoubt(command: PastedCommand): Text | undefined {
     (isCommand(args, 'SENTINEL MONITOR') && !/^\d+$/.test(args[5] ?? ''));
   const isPlaceholder = (word: string): boolean =>
     /^<\p{L}[\p{L}\w-]*>$/u.test(word) || (form === 'config' && word.includes('$'));
-  // Our master's name has replaced these in `words`.
+  // Our master's name has replaced these placeholders in the command's arguments.
   const isSyntax = /^sentinel (?:\S+ <\w+ |failover <)|^info \[/i.test(line);
   if (isNumberMissing || isSyntax || args.some(isPlaceholder)) return text('has a placeholder');
   if (/^(?:sentinel )?config set \S*announce-/i.test(args.join(' ')))

@@ -1,7 +1,9 @@
 import { type Alias, DEFAULT_REDIS_PORT, splitAlias } from './aliases';
 import { configFileAlias, configPathIn } from './server-start';
 
-/** What tells one configuration file from the others. Its port may stand below the lines that it applies to. */
+/**
+ * The facts that tell one configuration file from the others. Its port may stand below the lines that it applies to.
+ */
 export interface ConfigFileOrigin {
   readonly path?: string | undefined;
   /** The machine or container that has the file. */
@@ -19,7 +21,7 @@ export class ConfigFileTracker {
   /** The server that the file is for, if known. */
   server: Alias | undefined;
   #hasPort = false;
-  /** Its REPLICAOF, if that came before any sign of whose it is. */
+  /** The file's REPLICAOF, if that came before any sign of whose file it is. */
   #unassignedReplicaOf: { server: Alias | undefined } | undefined;
 
   /** Takes note of a line that may name a file. @param machine where the file is, if that is a server of its own */
@@ -54,7 +56,7 @@ export class ConfigFileTracker {
     if (isAnonymous) this.#unassignedReplicaOf = command;
   }
 
-  /** What follows may be another file, even if it has no name. */
+  /** Notes that the lines that follow may be another file, even if it has no name. */
   noteBreak(): void {
     this.#unassignedReplicaOf = undefined;
   }

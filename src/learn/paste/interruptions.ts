@@ -68,7 +68,7 @@ export function stopPhraseIn(sentence: string): string {
 
 const START_SENTENCE_PATTERN = verbWithServerPattern('(?:re)?start|bring (?:back|up)', '重启|启动|恢复');
 
-/** Such sentences, and long ones, explain. */
+/** Sentences with these words, and long sentences, explain something instead of giving an instruction. */
 const EXPLANATION_PATTERN = /\b(?:if|when|will|not)\b|如果|假[如设]|当(?!前)|一旦/i;
 
 const MAX_SENTENCE_LENGTH = 200;

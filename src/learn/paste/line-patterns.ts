@@ -1,4 +1,4 @@
-/** What the lines of a tutorial look like. */
+/** Patterns for the lines of a tutorial. */
 
 import { isCommand } from '../../core/model/parse/typed-command';
 import { type Alias, addressAlias, isContainerId } from './aliases';
@@ -69,11 +69,11 @@ export function masterShownBy(reply: readonly string[], args: readonly string[])
 export const DIRECTIVE_PATTERN =
   /^(?:port|bind|dir|daemonize|logfile|pidfile|dbfilename|append\w+|requirepass|masterauth|maxmemory|save|[a-z]+(?:-[a-z]+)+)\s\S/;
 
-/** What a sentinel writes into its own file, and the directives that have no use as a command here. */
+/** The lines that a sentinel writes into its own file, and the directives that have no use as a command here. */
 export const SENTINEL_FILE_ONLY =
   /^sentinel (?:myid|\w+-epoch|known-\w+|(?:set \S+ )?[\w-]+-script|deny-[\w-]+|can-failover|rename-command|master-reboot[\w-]+|\w+-user|sentinel-pass) +[^\s#]/i;
 
-/** What sentinels take, with the settings of their file. The first subcommands need no argument. */
+/** The commands that sentinels take, and the settings of their file. The first subcommands need no argument. */
 export const SENTINEL_COMMAND_PATTERN =
   /^sentinel (?:(?:debug|flushconfig|help|info-cache|masters|myid|pending-scripts|primaries)(?: |$)|(?:(?:get|is)-(?:master|primary)-[a-z-]+|(?:announce|auth|resolve)-\w+|down-after-milliseconds|failover-timeout|parallel-syncs|simulate-failure|ckquorum|config|failover|master|monitor|primary|remove|replicas|reset|sentinels|set|slaves) )/i;
 

@@ -43,7 +43,7 @@ export function splitPastedLines(text: string): (string | ComposeService)[] {
 export const PASTE_LIMITS = {
   characters: 1_000_000,
   lines: 20_000,
-  /** For which ranges such as `{1..9}` stand. */
+  /** The most words that ranges such as `{1..9}` may expand to. */
   words: 500_000,
   /** Names, addresses and rows about servers. Each is compared with all the others. */
   servers: 1000,

@@ -62,7 +62,7 @@ export const isUnfinishedSentence = (prose: string): boolean => !SENTENCE_END_PA
 /** A dot by itself is a path in JSON. */
 const PUNCTUATION = /\S[.!?][)*"”]*(?: |$)|[。！？]|[,:，：、]$/;
 
-/** What a line says outside its quotes and its comment. */
+/** Removes the quoted parts and the comment from a line. */
 const withoutQuotesAndComment = (line: string): string =>
   line.replace(/(?<!\S)(?:"[^"]*"|'[^']*')/g, '_').replace(/ (?:[#＃]|\/\/|-- ).*/, '');
 

@@ -29,7 +29,7 @@ export interface TutorialServer {
 /** An alias in a command. */
 export interface AliasMention {
   readonly alias: Alias;
-  /** What the command takes the server for. `joining`: it connects it to the others. */
+  /** The role that the command takes the server to have. `joining`: the command connects it to the others. */
   readonly as?: 'master' | 'sentinel' | 'joining' | undefined;
   /** Whether a sentinel could not do what the command asks of the server. */
   readonly hasData?: boolean;
@@ -46,9 +46,9 @@ export interface MatchingClues {
   readonly created: readonly Alias[];
   /** Whether the text connects replicas without saying which servers they are. */
   readonly hasUnnamedReplicas: boolean;
-  /** What the user has chosen for this paste. */
+  /** The nodes that the user has chosen for this paste. */
   readonly chosen: NodeNameByAlias;
-  /** What earlier pastes have established. */
+  /** The nodes that earlier pastes have established. */
   readonly remembered: NodeNameByAlias;
 }
 
@@ -115,7 +115,7 @@ function proposeMatches(clues: MatchingClues, topology: TopologySnapshot): Tutor
       };
       if (!master || !matching.unmatched.some(isSwapped)) matching.matchAllOrNone(find);
     };
-    // One text may build all three shapes. The servers of ours choose first.
+    // One text may build all three shapes. The servers of our topology's shape choose first.
     const hasOurShape = (aliases: ServerAliases): boolean =>
       clues.mentions.some(({ alias, isOfCluster }) => isOfCluster && aliases.includes(alias)) ===
       (topology.shape === 'cluster');

@@ -10,7 +10,7 @@ export interface PasteProgress {
   readonly from: number;
   /** The ids of commands and pauses. */
   readonly done: ReadonlySet<string>;
-  /** By command id: what the user has ticked or unticked. */
+  /** By command id: whether the user has ticked or unticked the command. */
   readonly ticks: ReadonlyMap<string, boolean>;
   /** The node that was started at the latest pause. */
   readonly started?: string | undefined;
@@ -28,7 +28,7 @@ export interface PasteContext {
   readonly remembered: NodeNameByAlias;
 }
 
-/** A paste in its setting, once its servers have been given their nodes. */
+/** A paste with its context, once its servers have been given their nodes. */
 export interface MatchedPaste extends Paste, PasteContext {
   readonly servers: readonly TutorialServer[];
   serverOf(alias?: Alias): TutorialServer | undefined;

@@ -6,11 +6,11 @@ export interface LeftOutLine {
   readonly line: string;
   /** `session`: it only opens or closes redis-cli. `mode`: redis-cli does the work itself, as with `--scan`. */
   readonly why: 'comment' | 'reply' | 'text' | 'config' | 'shell' | 'session' | 'mode' | 'variable' | 'quote';
-  /** Whether it connects servers, so that the topology will differ from the tutorial's without it. */
+  /** Whether the line connects servers, so that the topology will differ from the tutorial's without it. */
   readonly matters: boolean;
 }
 
-/** What a pasted text says, whatever the topology. */
+/** The content of a pasted text, whatever the topology. */
 export interface Paste {
   readonly commands: readonly PastedCommand[];
   readonly interruptions: readonly TutorialInterruption[];

@@ -5,7 +5,7 @@ import type { TutorialRole } from './headings';
 
 /** Commands between which nothing suggests that the author has moved to another server. */
 export interface ServerVisit {
-  /** The latest line above them that speaks of a server. */
+  /** The latest line above the commands that speaks of a server. */
   readonly intro?: string | undefined;
   /** Set if their heading is only a role. */
   readonly role?: TutorialRole | undefined;
@@ -45,7 +45,7 @@ export interface PastedCommand {
     | 'shell'
     | (typeof NON_COMMAND_DOUBTS)[number]
     | undefined;
-  /** Its server is only where the author was before a sentence about servers. */
+  /** Set if `server` is only where the author was before a sentence about servers. */
   readonly mayHaveMoved?: boolean | undefined;
   /** Whether the author was at `127.0.0.1:6379`, by the prompt or the call of redis-cli. */
   readonly isAtDefault?: boolean;

@@ -27,12 +27,12 @@ export interface PastePause {
   readonly why: Text;
   /** The text's own words. */
   readonly quote: string;
-  /** What is offered. `type`: to enter `line`. */
+  /** The action that is offered. `type`: to enter `line`. */
   readonly action: TutorialInterruption['action'] | 'type';
   /** Undefined until the user has chosen one. */
   readonly node: NodeSnapshot | undefined;
   readonly line?: string;
-  /** Set if it is there because a node has another role than in the text. It ends when that changes. */
+  /** Set if the pause is there because a node has another role than in the text. It ends when that changes. */
   readonly isMismatch?: true;
   /** Offered beside a change of roles: the text's server becomes the present master. */
   readonly instead?: { readonly server: Alias; readonly master: NodeSnapshot };
@@ -162,7 +162,7 @@ const viewsOfMaster = (nodes: readonly NodeSnapshot[], master: NodeSnapshot): Se
  */
 export type PauseState = 'early' | 'open' | 'settling' | 'done';
 
-/** @param runId the node's when the pause began */
+/** @param runId the node's run id when the pause began */
 export function pauseState(
   { action, node, isMismatch }: PastePause,
   topology: TopologySnapshot,

@@ -31,7 +31,7 @@ export interface PlannedCommand {
   readonly id: string;
   /** Undefined until the user has chosen one. */
   readonly node: NodeSnapshot | undefined;
-  /** All that it runs on: several for a setting of the sentinels, of which `node` is the first. */
+  /** All nodes that the command runs on: several for a setting of the sentinels, of which `node` is the first. */
   readonly nodes: readonly NodeSnapshot[];
   /** The servers that it mentions, and that have no node. */
   readonly unmatched: readonly Alias[];
@@ -54,16 +54,16 @@ export interface PlannedCommand {
 }
 
 export interface PastePlan {
-  /** Those that have not run. Behind the pause, their nodes may still change. */
+  /** The commands that have not run. After the pause, their nodes may still change. */
   readonly commands: readonly PlannedCommand[];
   /** The next place at which the run needs the user. */
   readonly pause?: PastePause | undefined;
   /** The masters of the text after the ticked commands before the pause. */
   readonly masters: readonly NodeSnapshot[];
-  /** What later pastes should remember. */
+  /** The node names that later pastes should remember. */
   readonly names: NodeNameByAlias;
   readonly servers: readonly TutorialServer[];
-  /** Those of them that a command refers to. */
+  /** The servers that a command refers to. */
   readonly mentionedServers: readonly TutorialServer[];
   /** The nodes whose servers a reply shows to be replicas. */
   readonly shownReplicas: readonly NodeSnapshot[];
@@ -138,7 +138,8 @@ export function planPaste(paste: Paste, context: PasteContext): PastePlan {
       ? [{ node: runsOn ?? context.current }]
       : (replicas.placements.get(command) ??
         (nodesByRole.length > 0 ? nodesByRole : nodesFor(command, matched)).map((node) => ({ node })));
-    // It may work here, and would then stand in the way of the one that the text goes on with.
+    // A `create` that fails in the text may work here, and would then stand in the way of the one that the text goes on
+    // with.
     const retryCaution =
       call?.action === 'create' && command.expectsError && i < lastCreateIndex
         ? text('fails in the text, which tries again below')

@@ -9,13 +9,12 @@ import type { MatchedPaste } from './paste-setting';
 import type { PastedCommand } from './pasted-command';
 import { findServerArgument } from './rewrite-command';
 
-/** After these, it matters which replica got them. */
+/** For these commands, it matters which replica gets them. */
 const SERVER_CHANGING_PATTERN =
   /^(?:(?:replica|slave)of|shutdown|debug|config (?!get)|acl|client|cluster|flush)/i;
 
 /** Follows the roles from those that the nodes have now through the ticked commands, in the order of the text. */
 export class PlannedRoles {
-  /** By replica. */
   readonly #masterByReplica = new Map<NodeSnapshot | undefined, NodeSnapshot | undefined>();
   readonly #writableReplicas = new Set<NodeSnapshot | undefined>();
   /** The nodes that are or were connected. The others are only spare. */
@@ -55,7 +54,7 @@ export class PlannedRoles {
     return this.#masterByReplica.get(node);
   }
 
-  /** A node that was never connected, if a master has fewer replicas than that. */
+  /** Finds a node that was never connected, if a master has fewer than `count` replicas. */
   findSpareNode(master: NodeSnapshot, count: number): NodeSnapshot | undefined {
     const replicas = [...this.#masterByReplica.values()].filter((one) => one === master);
     if (replicas.length >= count || this.topology.shape === 'cluster') return undefined;
@@ -149,7 +148,7 @@ export interface CommandPlacement {
 interface ConfiguredReplicas {
   /** The nodes whose servers a reply shows to be replicas. */
   readonly shownReplicas: readonly NodeSnapshot[];
-  /** Other commands have no entry. */
+  /** The nodes for each `replicaof` line that needs them. Other commands have no entry. */
   readonly placements: ReadonlyMap<PastedCommand, readonly CommandPlacement[]>;
 }
 

@@ -1,4 +1,4 @@
-/** Tells what kind of line one is, and hands it to the reader for that kind. */
+/** Tells what kind a line is, and hands it to the reader for that kind. */
 
 import { joinCommandLine, withAsciiSyntax } from '../console/command-line';
 import { unnamedAlias } from './aliases';
@@ -144,7 +144,7 @@ function dispatchLine(state: PasteReaderState, line: string): LeftOutReason {
   return 'text';
 }
 
-/** What such a sentence quotes may be something to avoid or to undo. */
+/** A sentence with these words may quote something to avoid or to undo. */
 const NEGATION_PATTERN = /\b(?:not|never|if|remove|delete|comment)\b|n['’]t|[不别勿删]|去掉|注释|如果/i;
 
 /** A call of redis-cli that says where to connect, and has no command. */

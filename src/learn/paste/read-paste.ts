@@ -63,7 +63,7 @@ function finishPaste(
 ): Paste {
   if (rawInterruptions.length > PASTE_LIMITS.servers) return TOO_LARGE_PASTE;
   const shortAliases = author.shortAliases();
-  // Next to a REPLICAOF of its own line, one in a sentence only explains.
+  // If the text has a REPLICAOF on a line of its own, one in a sentence only explains it.
   const hasOwnReplicaOfLine = rawCommands.some((one) => !one.quotedIn && masterNamedBy(one));
   const placed = placeSentinelFiles(rawCommands).map((one) =>
     hasOwnReplicaOfLine && one?.quotedIn ? undefined : one,

@@ -98,7 +98,7 @@ export function readShellLine(
   if (transcript.commands.length > commandCountBefore && !reasons.includes('variable')) return undefined;
   const lastReason = reasons.length === 0 ? 'shell' : reasons.findLast(Boolean);
   const leftOutReason = reasons.includes('variable') ? 'variable' : lastReason;
-  // It may have opened a prompt, and the lines below are then not meant for the server of the prompt before.
+  // The line may have opened a prompt, and the lines below are then not meant for the server of the prompt before.
   if (
     callsCli &&
     !/--cluster|-trib/.test(asciiLine) &&
@@ -139,7 +139,10 @@ export function readComposeService(state: PasteReaderState, service: ComposeServ
   return commands.length === commandCountBefore ? 'config' : undefined;
 }
 
-/** Takes what a line for a shell tells about a server, and how it connects that. @returns whether it connects one */
+/**
+ * Records what a shell line says about a server, and the commands that connect it.
+ * @returns whether the line connects a server
+ */
 function readWiring(
   state: PasteReaderState,
   line: string,
@@ -203,7 +206,7 @@ function readProgram(
     author.enterShell(exec.container.value);
     return 'session';
   }
-  // It does not matter where this one runs: in `docker run`, `sh -c` or anywhere else.
+  // It does not matter where `redis-cli --cluster` runs: in `docker run`, `sh -c` or anywhere else.
   const flattenedWords = words.flatMap((word) =>
     word.value.includes('-cli ') && word.value.includes('--cluster ', word.value.indexOf('-cli '))
       ? (splitShellLine(word.value, 'posix')?.commands.at(-1)?.words ?? [])
@@ -262,7 +265,10 @@ function addClusterToolCall(
   return undefined;
 }
 
-/** What a shell would pass on; undefined if only a shell knows. Slots keep their braces, and later become a range. */
+/**
+ * Returns the arguments that a shell would pass on; undefined if only a shell knows them. Slots keep their braces, and
+ * later become a range.
+ */
 function expandShellWords(command: readonly PastedShellWord[]): string[] | undefined {
   const values = command.map(({ value }) => value);
   if (command.some(({ kind }) => kind === 'variable')) return undefined;

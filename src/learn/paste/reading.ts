@@ -61,6 +61,6 @@ export interface PasteReaderState {
   isOutsideCode: boolean | undefined;
   /** The line above, if it is prose that goes on. */
   unfinishedProse?: string | undefined;
-  /** What the next line is a part of. */
+  /** The loop or here-document that the next line is a part of. */
   block?: { readonly kind: 'loop'; readonly depth: number } | HereDocument | undefined;
 }

@@ -119,7 +119,10 @@ export function rewriteCommand(
     : { args, replaced: replacedNames, obstacle: text('{0} is not responding', target.name) };
 }
 
-/** The name under which our sentinels know a master of the text. `monitored`: it is the one in SENTINEL MONITOR. */
+/**
+ * Returns the name under which our sentinels know a master of the text. `isInMonitorCommand`: the name stands in
+ * SENTINEL MONITOR.
+ */
 type MasterNameMapper = (tutorialName: string, isInMonitorCommand: boolean) => string;
 
 export function createMasterNameMapper(

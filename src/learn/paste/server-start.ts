@@ -1,4 +1,4 @@
-/** What the options, variables and files with which a tutorial starts a server say about it. */
+/** The facts that the options, variables and files with which a tutorial starts a server give about it. */
 
 import {
   BITNAMI_DEFAULTS,
@@ -17,7 +17,7 @@ import {
 import type { ComposeService } from './lines';
 
 export interface TutorialServerStart {
-  /** Undefined if nothing tells it from other servers. */
+  /** Undefined if nothing tells the server from others. */
   readonly fact: AliasFact | undefined;
   /** The commands that do what its settings would, as far as they connect it to others. */
   readonly wiring: readonly (readonly string[])[];

@@ -26,7 +26,7 @@ interface ShellSyntax {
   readonly piece: string;
   readonly variable: RegExp;
   readonly unescapeDoubleQuoted: (quoted: string) => string;
-  /** What cmd takes for ordinary characters. */
+  /** The characters that separate commands. cmd takes `;` for an ordinary character. */
   readonly separators: string;
 }
 
@@ -108,7 +108,7 @@ export function splitShellLine(
 }
 
 function readWord(word: string, { piece, variable, unescapeDoubleQuoted }: ShellSyntax): PastedShellWord {
-  /** What the shell looks into: all that is neither escaped nor in single quotes. */
+  /** The part that the shell expands: all that is neither escaped nor in single quotes. */
   let expandable = '';
   let unquoted = '';
   let isUnclear = false;
@@ -198,7 +198,7 @@ export function parseContainerExec(
 export const isRedisCli = (program: string): boolean =>
   /(?:^|[/\\])(?:redis|valkey)-cli(?:\.exe)?$/i.test(program);
 
-/** What redis-cli is told. */
+/** The parsed arguments of a call of redis-cli. */
 export interface PastedCliCall {
   readonly host: string | undefined;
   readonly port: string | undefined;

@@ -14,7 +14,7 @@ export const TRAILING_REMARK_PATTERN = / [(（](?:\p{sc=Han}|[a-z]+ ).{0,200}[)�
 const COMMENT_MARK_PATTERN =
   /(?<!\\)"(?:[^"\\]|\\.)*"|(?<!\S)'[^']*'|((?<!\S)(?:#+|＃|\/\/|--)(?= \S|\p{sc=Han})|#(?= \p{sc=Han}))/gu;
 
-/** The line is split again at each. No command needs that many as its arguments. */
+/** The line is split again at each comment mark. No command needs this many marks as its arguments. */
 const MAX_COMMENT_MARKS = 16;
 
 /** Separates a comment and a final semicolon. `#` and `--` can be arguments too, if the command needs them. */

@@ -18,9 +18,9 @@ type ExpectedOutput =
       isAdjacent: boolean;
       hasProse?: true;
     }
-  /** Of `docker inspect`, until the container's address was seen. */
+  /** The output of `docker inspect`, until the container's address was seen. */
   | { readonly kind: 'address'; readonly container: Alias }
-  /** Of the `reshard` at that position among the commands. */
+  /** The output of the `reshard` at that position among the commands. */
   | { readonly kind: 'questions'; call: ClusterToolCall; readonly at: number };
 
 /** A sentinel names its master within so many lines of a reply. */
@@ -38,7 +38,7 @@ export class TutorialTranscript {
     return output?.kind === 'reply' && !output.hasProse && output.command.hasPrompt === true;
   }
 
-  /** @param call what the command is, if it calls `redis-cli --cluster` */
+  /** @param call the parsed call, if the command is `redis-cli --cluster` */
   add(command: PastedCommand, call?: ClusterToolCall): void {
     const index = this.commands.push(command) - 1;
     if (command.doubt === 'reply') return;
@@ -48,7 +48,7 @@ export class TutorialTranscript {
         : { kind: 'reply', command, lines: [], isAdjacent: true };
   }
 
-  /** What follows is not Redis's. @param container the one that is being inspected */
+  /** Notes that the output that follows is not from Redis. @param container the one that is being inspected */
   noteProgram(container?: Alias): void {
     this.#expectedOutput = container ? { kind: 'address', container } : undefined;
   }

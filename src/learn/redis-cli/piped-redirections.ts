@@ -4,7 +4,7 @@ import { NEVER_REDIRECTED_PATTERN } from './container';
 
 const LOCAL_ONLY_COMMAND_PATTERN = /^(debug|module)$/i;
 
-/** What follows these depends on their connection. */
+/** The commands that follow these depend on the state of their connection. */
 const STATEFUL_COMMAND_PATTERN =
   /^(asking|auth|client|connect|exit|hello|multi|quit|readonly|select|watch)$/i;
 

@@ -55,7 +55,7 @@ export function discoveredCliCommand(
   return ['sh', '-c', script, ...args, ...(isCluster ? ['-c'] : [])];
 }
 
-/** How redis-cli connects to a node; undefined if the node's own files say it all. */
+/** Returns how redis-cli logs in to a node; undefined if the node's own files have all that it needs. */
 export async function cliLoginOf(
   { discovery }: EngineMonitor,
   { origin }: TopologySnapshot,

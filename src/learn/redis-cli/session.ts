@@ -27,7 +27,7 @@ interface CliSessionOptions {
   readonly cliLogin: CliLogin | undefined;
   /** More arguments for redis-cli. */
   readonly args?: readonly string[];
-  /** How it appears in CLIENT LIST, until it connects anew. */
+  /** The session's name in CLIENT LIST, until redis-cli reconnects. */
   readonly clientName?: string;
   onData(text: string): void;
   /** The exit code is undefined if the engine could not report it. */
@@ -40,7 +40,6 @@ export class CliSession {
   #terminal: ContainerTerminal | undefined;
   #container: CliContainer | undefined;
   #size: TerminalSize | undefined;
-  /** Output received before the program asks for its password. */
   #outputBeforePassword = '';
   #isPasswordSent = false;
   readonly #redirections = new TerminalRedirections(

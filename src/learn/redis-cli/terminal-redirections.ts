@@ -26,7 +26,7 @@ export class TerminalRedirections {
   /** By port, the addresses of nodes that redirections place at 127.0.0.1, where redis-cli cannot reach them. */
   nodeIpByPort: ReadonlyMap<number, string> = new Map();
   #queuedInput: { readonly keys: string; readonly hidden?: boolean }[] = [];
-  /** What the user has typed while a command of ours was under way. */
+  /** The keys that the user has typed while a command of ours was under way. */
   #typedAhead = '';
   /** The end of the current line of output, and of the one before. */
   #line = '';

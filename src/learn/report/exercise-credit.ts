@@ -2,7 +2,7 @@ import type { BuiltInStepId } from '../../core/model/exercise-steps';
 import { type ConsoleEntry, hasEntrySucceeded } from '../console/entry';
 import type { NodeLayout } from '../exercises/goals/layout';
 
-/** What a command turned out to be good for, which the commands after it decide. */
+/** The step that a command counts for, and with which outcome. The commands after it decide that. */
 export interface CommandCredit {
   /** The index of the step whose state it brought about, or was meant to. */
   readonly step: number;
@@ -123,11 +123,11 @@ function creditLinks(entries: readonly ConsoleEntry[], { ids, nodes }: WiringExe
   return credits;
 }
 
-/** What a step needs of a node, and the commands that change it. */
+/** A state that a step needs of a node, and the commands that change it. */
 interface StepState {
   readonly id: BuiltInStepId;
   readonly isSetBy: (entry: ConsoleEntry) => boolean;
-  /** Ends it on that node; on a sentinel, for the master that it names. */
+  /** The commands that end the state on that node; on a sentinel, for the master that they name. */
   readonly endedBy?: RegExp;
   /** Whether a later line takes the place of an earlier one, or takes back just that. Both are in lower case. */
   readonly replaces?: (later: string, earlier: string) => boolean;
@@ -189,8 +189,9 @@ const STEP_STATES: readonly StepState[] = [
 const normalizedLine = ({ line }: ConsoleEntry): string => line.toLowerCase().replace(/ +/g, ' ');
 
 /**
- * A command counts at the tick of its state's step, or at the next tick if it came later. If it is undone before that,
- * it is no part of the solution. The others go to their state's step, but never to one before an undoing that preceded them.
+ * A command counts when its state's step is ticked, or at the next tick if it came later. If it is undone before that,
+ * it is no part of the solution. The other commands go to their state's step, but never to a step before an undoing
+ * that preceded them.
  */
 function creditStates(entries: readonly ConsoleEntry[], { ids, nodes }: WiringExercise): Credits {
   const states = STEP_STATES.filter(({ id }) => ids.includes(id));

@@ -36,7 +36,7 @@ export interface ExerciseReport extends ReportDocument {
   readonly data: ReportData;
 }
 
-/** One chapter for each exercise. @param at ms since 1970 @param studentName the student's */
+/** One chapter for each exercise. @param at ms since 1970 */
 export function buildExerciseReport(
   works: readonly ExerciseWork[],
   at: number,
@@ -70,7 +70,7 @@ const isWiring = ({ progress }: ExerciseWork): boolean => builtInSteps(progress)
 const titleOf = ({ progress }: ExerciseWork): Text =>
   exerciseTextOf(progress, exercisePlanOf(progress).title);
 
-/** What is graded. The page's words are made of it too, so that the two agree. */
+/** Returns the data that is graded. The page's text is made from it too, so that the two agree. */
 function gradingDataOf({ origin, progress, entries, attempts }: ExerciseWork): ExerciseData {
   const { title, steps } = exercisePlanOf(progress);
   const { done } = progress;
@@ -110,7 +110,7 @@ function helpSentence(used: ExerciseData['help']): Text | undefined {
   return names && text('Help used: {0}.', names);
 }
 
-/** @param stepNumber of the step, from 1 */
+/** @param stepNumber from 1 */
 function helpParts({ help }: ExerciseData, stepNumber: number): SectionPart[] {
   const sentence = helpSentence(help.filter(({ step }) => step === stepNumber));
   return sentence ? [notePart(sentence)] : [];
@@ -277,7 +277,7 @@ function isOpenRepair(progress: ExerciseProgress): boolean {
   return kind === 'repair' && progress.done < steps.length;
 }
 
-/** The steps of an exercise whose checks are in its file. Of those that lie ahead, nothing is given away. */
+/** The steps of an exercise whose checks are in its file. Nothing is given away about the steps that lie ahead. */
 function fileStepParts(work: ExerciseWork, refer: ReferToAppendix): SectionPart[] {
   const { progress, entries } = work;
   const data = gradingDataOf(work);

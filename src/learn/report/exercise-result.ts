@@ -8,7 +8,7 @@ interface FinalLayout {
   readonly at?: number;
 }
 
-/** If no node responds, as of the last check, whose time is then given. */
+/** The current nodes. If none responds, the nodes as of the last check, whose time is then given. */
 export function finalLayout(
   currentNodes: readonly NodeLayout[],
   entries: readonly ConsoleEntry[],
@@ -78,7 +78,7 @@ function boxesOf(nodes: readonly NodeLayout[]): DiagramBox[] {
     const replicaBoxes = nodes.filter((one) => one.role === 'replica' && one.master === name).flatMap(draw);
     return [{ name, address, role, what: describeRole(node), below: replicaBoxes }];
   };
-  // Replicas that are left after the others lead to no master.
+  // The replicas that remain after the other nodes were drawn lead to no master.
   const roots = [...nodes.filter(({ role }) => role !== 'replica'), ...nodes];
   return roots.flatMap(draw);
 }

@@ -11,7 +11,7 @@ import { type CommandCredit, creditCommands, isReadOnlyRefusal } from './exercis
 interface StepDescription {
   /** Why the step is there. */
   readonly purpose: Text;
-  /** Exactly what ticks the step. */
+  /** The exact condition that ticks the step. */
   readonly condition: Text;
   /** The commands that do it. */
   readonly commands: RegExp;
@@ -111,7 +111,7 @@ const READ_COMMAND_PATTERN =
 const replyWithoutTimes = ({ reply }: ConsoleEntry): string[] =>
   reply.map((line) => line.replace(/ \d+ \d+(?= \d+ connected)/, ''));
 
-/** On the same node and database. Case counts only where keys may stand. */
+/** Whether two entries have the same command, on the same node and database. Case counts only where keys may stand. */
 export function isSameConsoleCommand(a: ConsoleEntry, b: ConsoleEntry): boolean {
   const normalizedLine = ({ line }: ConsoleEntry): string =>
     line.replace(/^(?:(?:cluster|info) +\w+|\w+)/i, (name) => name.toUpperCase());
@@ -179,7 +179,7 @@ export function groupCommandsByStep(
   return steps;
 }
 
-/** The commands that a step shows as having worked. Only its tick proves one right that was followed by a warning. */
+/** The commands that a step shows as having worked. A command that got a warning counts only if the step was ticked. */
 export const solutionOf = ({ commands, credits }: StepCommands, isDone: boolean): ConsoleEntry[] =>
   commands.filter((entry) => {
     const outcome = credits.get(entry)?.outcome;

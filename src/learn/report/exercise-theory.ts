@@ -6,7 +6,7 @@ interface Theory {
   readonly benefits: readonly Text[];
   readonly how: readonly Text[];
   readonly limits: Text;
-  /** What holds once the nodes are set up. */
+  /** The result that holds once the nodes are set up. */
   readonly outcome: Text;
   /** For the learner's conclusions. */
   readonly question: Text;

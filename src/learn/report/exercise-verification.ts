@@ -7,7 +7,7 @@ import { EVIDENCE_IDS_BY_SHAPE, type EvidenceId, latestEvidenceEntries } from '.
 import { isLayout } from '../exercises/goals/layout';
 import { quoteEntry } from './exercise-steps';
 
-/** `reading` is said only of replies that were collected. `isWide`: its lines are too long for columns. */
+/** `interpretation` is shown only for replies that were collected. `isWide`: the lines are too long for columns. */
 const CAPTIONS: Readonly<
   Record<EvidenceId, { readonly title: Text; readonly interpretation: Text; readonly isWide?: true }>
 > = {
@@ -90,7 +90,7 @@ const CAPTIONS: Readonly<
   },
 };
 
-/** What Topology Lab saw on the servers, and when. */
+/** The replies that Topology Lab collected from the servers, and when. */
 export function verificationParts(shape: Shape, entries: readonly ConsoleEntry[]): SectionPart[] {
   const ids: readonly EvidenceId[] = EVIDENCE_IDS_BY_SHAPE[shape];
   const missing = ids.filter((id) => latestEvidenceEntries(entries, id).length === 0);
@@ -121,7 +121,9 @@ export function verificationParts(shape: Shape, entries: readonly ConsoleEntry[]
   ];
 }
 
-/** By how its message begins. `nodes` are those that the message names, in its order. */
+/**
+ * The events of a failover, by how their log message begins. `nodes` are those that the message names, in its order.
+ */
 const MILESTONES: Readonly<Record<string, (...nodes: string[]) => Text>> = {
   '+sdown master': (node) => text('{0} is subjectively down', node),
   '+odown': (node) => text('A quorum agrees: {0} is objectively down', node),
@@ -134,7 +136,9 @@ const MILESTONES: Readonly<Record<string, (...nodes: string[]) => Text>> = {
 const promotedAt = ({ reply }: ConsoleEntry): number =>
   parseLog(reply.join('\n')).findLast(({ message }) => message.startsWith('+promoted-slave'))?.at ?? 0;
 
-/** The log of the sentinel that led the last failover, the ends of the others', and a timeline from the leader's. */
+/**
+ * The log of the sentinel that led the last failover, the ends of the others' logs, and a table of the leader's events.
+ */
 function failoverParts(logs: readonly ConsoleEntry[]): SectionPart[] {
   const [leader, ...others] = [...logs].sort((a, b) => promotedAt(b) - promotedAt(a));
   if (!leader) return [];

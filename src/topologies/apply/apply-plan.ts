@@ -35,7 +35,7 @@ export function describeDifference(difference: SpecDifference): Text {
 /** Only a new topology can be as wanted. Nothing was changed. */
 export class CannotChangeInPlace extends Failure {
   constructor(
-    /** Has the name and ports of the existing topology. */
+    /** The wanted spec, with the name and ports of the existing topology. */
     readonly wanted: Spec,
     readonly differences: readonly SpecDifference[],
   ) {
@@ -70,7 +70,7 @@ export type ApplyStep =
   | { readonly kind: 'restart'; readonly change: RestartChange }
   | { readonly kind: 'configure' | 'configureSentinels'; readonly values: SettingValues }
   | { readonly kind: 'announce'; readonly clients: ClientLocation }
-  /** Planned again when its turn comes, because earlier steps may change roles and slots. */
+  /** These steps are planned again when their turn comes, because earlier steps may change roles and slots. */
   | { readonly kind: 'resize'; readonly steps: readonly SizeStep[] };
 
 /** Everything that applying a request will do, as plain data. */
@@ -80,9 +80,9 @@ export interface ApplyPlan {
   readonly settings: readonly WantedSetting[];
   readonly differences: readonly SpecDifference[];
   readonly steps: readonly ApplyStep[];
-  /** What the user has to accept. */
+  /** The losses that the user has to accept. */
   readonly losses: readonly Text[];
-  /** How to avoid them, unless a higher memory limit would. */
+  /** How to avoid the losses, unless a higher memory limit would. */
   readonly avoidLosses?: Text | undefined;
 }
 
@@ -98,7 +98,7 @@ export const nodesRemovedBy = (plan: ApplyPlan): NodeSnapshot[] =>
 export const changesAnything = ({ differences, steps, topology }: ApplyPlan): boolean =>
   differences.length > 0 || steps.length > 0 || topology.unfinishedChange !== undefined;
 
-/** What was changed, after it was read back from the servers. */
+/** The result of a change, after it was read back from the servers. */
 export interface ApplyResult {
   /** False if everything was as wanted already. */
   readonly changed: boolean;
@@ -106,13 +106,13 @@ export interface ApplyResult {
   /** One sentence. */
   readonly summary: Text;
   readonly remarks: readonly Text[];
-  /** What connected programs went through. */
+  /** The impact on connected programs. */
   readonly programs: readonly ProgramImpact[];
   /** The name of the backup that was taken before a version change. */
   readonly backup?: string | undefined;
 }
 
-/** As in the wizard, and with the unit that a field's name ends in. */
+/** The titles of fields, as in the wizard, and with the unit that a field's name ends in. */
 const FIELD_TITLES: ReadonlyMap<string, Text> = new Map([
   ['appRights', text('Rights of programs')],
   ['auth', text('Password or users')],

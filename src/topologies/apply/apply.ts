@@ -53,7 +53,10 @@ interface CheckedChange {
   readonly unappliedRemarks: readonly Text[];
 }
 
-/** What a request asks for, and the topology will not have afterwards. @throws Failure, Cancelled */
+/**
+ * Remarks on the parts of a request that the topology will not have afterwards.
+ * @throws Failure, Cancelled
+ */
 async function describeUnapplied(
   monitor: NodeControl,
   request: ApplyRequest,
@@ -174,7 +177,7 @@ export interface ApplyProposal extends Proposal<ApplyResult> {
   readonly wanted: Spec;
   /** False if there is nothing to confirm. */
   readonly changes: boolean;
-  /** What `run` refuses without `acceptLoss`. These are also the first remarks. */
+  /** The losses that `run` refuses without `acceptLoss`. These are also the first remarks. */
   readonly losses: readonly Text[];
   readonly avoidLosses: Text | undefined;
 }
@@ -267,7 +270,10 @@ export async function readDifferences(
   return [...planApply(running, goal, settings).differences, ...ports];
 }
 
-/** Nodes that are added show no symptoms until they have joined, which is an activity of its own. */
+/**
+ * The effects of applying a plan. Added nodes show no symptoms until they have joined, which is a running operation of
+ * its own.
+ */
 function effectsOfApply(plan: ApplyPlan): OperationEffects {
   const { topology } = plan;
   const kinds = stepKindsOf(plan);

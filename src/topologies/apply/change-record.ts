@@ -27,7 +27,10 @@ export class ChangeRecord {
     this.#unfinished = { leaving: [], rebalance: false, restarting: false, ...earlier, fields, directives };
   }
 
-  /** @param reachedFields fields that all nodes have now */
+  /**
+   * Records the progress of the change.
+   * @param reachedFields fields that all nodes have now
+   */
   recordProgress(progress: Partial<UnfinishedChange>, reachedFields: Partial<Spec> = {}): Promise<void> {
     this.#unfinished = { ...this.#unfinished, ...progress };
     return this.#write((spec) => ({ ...spec, ...reachedFields }) as Spec, this.#unfinished);
@@ -51,7 +54,7 @@ export class ChangeRecord {
     }
   }
 
-  /** For a change that has left no trace. */
+  /** Restores the previous record, for a change that has left no trace. */
   withdraw(): Promise<void> {
     return this.#write((spec) => spec, this.plan.topology.unfinishedChange);
   }

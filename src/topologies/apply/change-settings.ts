@@ -43,7 +43,7 @@ export async function configureDataNodes(
   );
   const losses = memory.flatMap(({ name, usage }) => describeMemoryLoss(name, usage, values) ?? []);
   refuseLoss(operation, losses, AVOID_MEMORY_LOSS);
-  // Evicted keys cannot be brought back, so what may evict waits until every node has taken the rest.
+  // Evicted keys cannot be brought back, so the settings that may evict wait until every node has taken the rest.
   const rounds = [false, true].map(
     (mayEvict) => new Map([...values].filter(([name]) => /^maxmemory(-policy)?$/.test(name) === mayEvict)),
   );

@@ -14,7 +14,7 @@ import { TRIAL_OVERRIDDEN_DIRECTIVES } from '../servers/trial-server';
 import { isDataNode } from './rolling-restart/restart-plan';
 import { changedExtraDirectives, FIELD_OF_DIRECTIVE } from './settings';
 
-/** What only the masters of a topology have, and not its description. Contains passwords. */
+/** The settings and users that only the masters of a topology have, and its spec does not. Contains passwords. */
 export interface ManualSettings {
   readonly config: ReadonlyMap<string, string>;
   readonly users: ReadonlyMap<string, readonly string[]>;
@@ -80,8 +80,8 @@ export async function readManualSettings(
 }
 
 /**
- * Gives all data nodes of a copy what was set by hand on its source.
- * @returns remarks on what they have got, and what not
+ * Gives all data nodes of a copy the settings that were set by hand on its source.
+ * @returns remarks on which settings were copied, and which were not
  * @throws Failure
  */
 export async function copyManualSettings(

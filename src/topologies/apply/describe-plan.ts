@@ -93,7 +93,7 @@ export function describeInterruption(plan: ApplyPlan): Text[] {
   ];
 }
 
-/** What clients will notice, and what is risky about the result. */
+/** Remarks on what clients will notice, and on what is risky about the result. */
 export function applyPlanRemarks(plan: ApplyPlan): Text[] {
   const kinds = stepKindsOf(plan);
   if (kinds.size === 0) return [];

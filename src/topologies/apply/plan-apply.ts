@@ -32,13 +32,13 @@ import {
 } from './settings';
 import type { ApplyGoal, ApplyRequest } from './wanted-spec';
 
-/** What the responding servers of a topology have now. */
+/** The settings and memory that the responding servers of a topology have now. */
 export interface RunningSettings {
   readonly topology: TopologySnapshot;
   /** The settings of each data node, and the options of each sentinel. */
   readonly data: readonly SettingValues[];
   readonly sentinels: readonly SettingValues[];
-  /** Of the masters, by name. */
+  /** The memory of the masters, by name. */
   readonly memory: ReadonlyMap<string, ServerMemory>;
 }
 
@@ -110,7 +110,7 @@ export function concernedDirectives(
 }
 
 /**
- * Plans the way from what is running to what is wanted.
+ * Plans the steps from the running settings to the wanted ones.
  * @param testedSettings the wanted state of the {@link concernedDirectives}
  */
 export function planApply(
@@ -211,7 +211,7 @@ const driftOf = ({ data }: RunningSettings, setting: WantedSetting): SpecDiffere
   inPlace: true,
 });
 
-/** What an interrupted change has left half done. */
+/** The steps that clean up what an interrupted change has left half done. */
 function leftoverSteps(topology: TopologySnapshot): ApplyStep[] {
   const { unfinishedChange, joining = [] } = topology;
   if (!unfinishedChange) return [];

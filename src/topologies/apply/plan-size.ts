@@ -85,13 +85,16 @@ export function planSize(topology: TopologySnapshot, { wanted, coversField }: Ap
   return leaving.length > 0 ? [...steps, { kind: 'remove', nodes: leaving }] : steps;
 }
 
-/** Among equals, the newest shards leave. */
+/** How readily a shard is removed: higher values leave first. Among equals, the newest shards leave. */
 function removalRank(topology: TopologySnapshot, { master }: Shard): number {
   if (!master) return 0;
   return ownSlots(master).length === 0 ? 2 : Number(wasLeaving(topology, master));
 }
 
-/** The nodes beyond a number. Those stay that are in sync, on a machine of their own, and oldest, in this order. */
+/**
+ * The nodes beyond a count. Nodes stay if they are in sync, on a machine of their own, and oldest, in this order of
+ * priority.
+ */
 function surplusNodes(
   nodes: readonly NodeSnapshot[],
   count: number,

@@ -96,7 +96,8 @@ export function additionRequestOf(step: AdditionStep): AdditionRequest {
 }
 
 /**
- * Asks now what the steps of a resize would each ask in their turn, when earlier ones have changed the topology already.
+ * Makes in advance the checks that each step of a resize would make in its turn, when earlier steps have changed the
+ * topology already.
  * @returns the losses that moving slots and removing masters would cause
  * @throws Failure, Cancelled
  */
@@ -127,7 +128,7 @@ async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
   const { topology } = plan;
   const steps = allApplySteps(plan);
   const move = steps.find((step) => step.kind === 'moveSlots');
-  // What an interrupted change has left open is closed first.
+  // Slots that an interrupted change has left open are closed first.
   if (!move || topology.unfinishedChange) return [];
   const obstacle = slotMoveObstacle(topology);
   if (obstacle)

@@ -86,9 +86,9 @@ export async function readRunningSettings(
 }
 
 /**
- * Starts a temporary server with a spec's lines for some directives. It knows what no table of ours could for every
- * version: which values are valid, how they are reported, what the defaults are, and what can change at run time.
- * @throws Failure with the server's words if it rejects a line; Cancelled
+ * Starts a temporary server with a spec's lines for some directives. The server knows what no table of ours could for
+ * every version: which values are valid, how they are reported, what the defaults are, and what can change at run time.
+ * @throws Failure with the server's message if it rejects a line; Cancelled
  */
 export async function trySettings(
   monitor: NodeControl,

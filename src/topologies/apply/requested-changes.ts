@@ -8,7 +8,7 @@ import { readDifferences } from './apply';
 import { type ApplyResult, describeDifference, type SpecDifference } from './apply-plan';
 import type { ApplyRequest } from './wanted-spec';
 
-// What the editor, the command line, the library, the API and the tools share when they apply changes.
+// Helpers that the editor, the command line, the library, the API and the tools share when they apply changes.
 
 /** Fields that only matter when a topology is created. */
 export const CREATION_FIELDS: readonly string[] = ['name', 'firstPort', 'firstSentinelPort', 'seed'];
@@ -65,7 +65,7 @@ export interface PlainApplyResult {
   readonly backup: string | undefined;
 }
 
-/** What other programs get. */
+/** Converts a result to the plain data that other programs get. */
 export const toPlainApplyResult = (result: ApplyResult, translate?: Translate): PlainApplyResult => ({
   changed: result.changed,
   differences: toPlainDifferences(result.differences),

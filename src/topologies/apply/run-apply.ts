@@ -43,7 +43,7 @@ interface ApplyOptions {
   readonly migrations: MigrationRegistry;
   /** Limit for moving slots; see moveSlots. */
   readonly budgetMs: number;
-  /** Of the plan's restart, if it has one. */
+  /** The check of the plan's restart, if it has one. */
   readonly restartCheck: RestartCheck | undefined;
   /** Kept in the record, for the case that this process dies. */
   readonly resumable: Pick<UnfinishedChange, 'creator' | 'request'>;
@@ -142,7 +142,7 @@ async function runStep(run: ApplyRun, step: ApplyStep | SizeStep): Promise<reado
     case 'addSentinels':
       return runAddition(run, additionRequestOf(step));
     case 'moveSlots': {
-      // After an interruption, only this note tells that a master without slots, or one that has become a replica of
+      // After an interruption, only this record tells that a master without slots, or one that has become a replica of
       // another, was to be removed.
       await record.recordProgress({ leaving: volumesOf(step.drained) });
       const shares = planEqualShares(slotsByMaster(await waitForSlotsToSettle(run, id)), step.drained);
@@ -227,7 +227,10 @@ async function withMigrationProgress(
   return remarks;
 }
 
-/** With the roles that they have now. @throws Failure unless all respond */
+/**
+ * Handles for all nodes, with their current roles.
+ * @throws Failure unless all respond
+ */
 async function queryAllNodes({ monitor, plan }: ApplyRun): Promise<NodeHandle[]> {
   const topology = await monitor.query(plan.topology.id, { retry: true });
   assertStable(topology);

@@ -15,7 +15,7 @@ import { dataNodeConf, SENTINEL_TIMINGS } from '../create/server-config';
 /** Values by the name of their setting, as servers report them. */
 export type SettingValues = ReadonlyMap<string, string>;
 
-/** What a directive would be on a new node. */
+/** The lines and the value that a directive would have on a new node. */
 export interface WantedSetting {
   readonly name: string;
   /** Its lines in the configuration file; none if it has its default. */
@@ -73,7 +73,7 @@ export const isLowerMemoryLimit = (limit: number, otherLimit: number): boolean =
 /** Buffers of clients and replicas come and go, so a server that is this full counts as full. */
 const FULL_RATIO = 0.95;
 
-/** What a master loses or refuses under new settings; undefined if its data fits, or if it is no worse off. */
+/** The keys or writes that a master loses under new settings; undefined if its data fits, or if it is no worse off. */
 export function describeMemoryLoss(
   node: string,
   memory: ServerMemory,

@@ -17,7 +17,10 @@ interface BackupMount {
   readonly newShards?: number;
 }
 
-/** Runs a container that mounts a backup's volume while `act` runs. @throws Failure, Cancelled */
+/**
+ * Runs a container that mounts a backup's volume while `action` runs.
+ * @throws Failure, Cancelled
+ */
 export async function withBackupVolume<T>(
   engine: Engine,
   { image, volume, newShards = 0 }: BackupMount,

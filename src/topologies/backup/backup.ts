@@ -51,7 +51,7 @@ export async function backUpTopology(
 
 /** The result of a restore or an import. */
 export interface RestoreResult {
-  /** What was done, in a sentence or more. */
+  /** The result, in a sentence or more. */
   readonly what: Text;
   /** The name of the backup that has the previous data; undefined if none was kept. */
   readonly safetyBackup?: string | undefined;
@@ -87,7 +87,10 @@ const restoreInto = (
     },
   );
 
-/** A run, also one of the test library, leaves nothing behind. Ask within the operation, which adopts what runs have left. */
+/**
+ * Whether a topology stays after runs have ended. A run, also one of the test library, leaves nothing behind. Call this
+ * within the operation, which adopts what runs have left.
+ */
 const outlivesRuns = ({ monitor }: Application, topologyId: string): boolean =>
   monitor.store.get(topologyId)?.temporary === undefined;
 
@@ -126,7 +129,7 @@ function reportRestore(app: Application, id: string, backup: Backup, restored: R
   });
 }
 
-/** Adds the remarks to a summary, and notes both in the timeline. */
+/** Adds the remarks to a summary, and records both in the activity. */
 function reportResult(
   { activity }: Application,
   id: string,

@@ -141,9 +141,9 @@ export async function backUpNode(
 }
 
 interface BackupSources extends DataMasters {
-  /** Answers for the only node. */
+  /** A temporary server that answers in place of the only node. */
   readonly standIn?: TemporaryServer | undefined;
-  /** The caller has paused their writes, which must stay so. */
+  /** The caller has paused the nodes' writes, which must stay paused. */
   readonly isPaused?: boolean | undefined;
   /** The writes of the only node that other nodes lack. */
   readonly ownWrites?: UnreplicatedWrites | undefined;

@@ -11,8 +11,8 @@ import {
 import { text } from '../../core/model/text';
 
 /**
- * What a file begins with, once it is uncompressed. An append-only file may begin with a `snapshot` too, so only its end
- * tells them apart.
+ * The kind of data that a file begins with, once it is uncompressed. An append-only file may begin with a `snapshot`
+ * too, so only its end tells them apart.
  */
 export type DataFileKind = 'snapshot' | 'commands' | 'manifest' | 'archive' | 'empty' | 'other';
 
@@ -21,7 +21,7 @@ export interface LocalDataFile {
   readonly path: string;
   /** Its size on disk. */
   readonly bytes: number;
-  /** With gzip, which we undo. */
+  /** Whether it is compressed with gzip, which we undo. */
   readonly isCompressed: boolean;
   /** It begins with a snapshot that Valkey has compressed as a whole. That stays so, and the server verifies it. */
   readonly hasEnvelope: boolean;

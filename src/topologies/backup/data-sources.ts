@@ -22,25 +22,25 @@ import { hasNoKeys } from './restore/empty-data';
 
 /** The data of one server. */
 export interface DataSource {
-  /** Of its file, or of the folder of an append-only file that has several parts. */
+  /** The path of its file, or of the folder of an append-only file that has several parts. */
   readonly path: string;
   readonly name: string;
   /** In the order in which a server loads them. */
   readonly parts: readonly LocalDataFile[];
-  /** Their size on disk. */
+  /** The size of all parts on disk. */
   readonly bytes: number;
 }
 
 export interface FoundData {
   readonly sources: readonly DataSource[];
-  /** Whether a folder held several, so that taking them for shards is only a guess. */
+  /** Whether a folder held several sources, so that taking them for shards is only a guess. */
   readonly isGuess: boolean;
-  /** What was left out or added, in whole sentences. */
+  /** Remarks on the files that were left out or added, in whole sentences. */
   readonly remarks: readonly Text[];
 }
 
 /**
- * Finds what to import. Only the beginnings of files are read: whether they are intact is up to a server.
+ * Finds the data to import. Only the beginnings of files are read: whether they are intact is up to a server.
  * @param paths files or folders
  * @throws Failure if one is missing or holds no data
  */
@@ -60,7 +60,7 @@ export async function findImportData(paths: readonly string[]): Promise<FoundDat
   return mergeFoundData(results);
 }
 
-/** Sources of the same name are told apart by their folders. */
+/** Merges results. Sources of the same name are told apart by their folders. */
 function mergeFoundData(results: readonly FoundData[]): FoundData {
   const allSources = results.flatMap((one) => one.sources);
   const sources = distinctBy(allSources, ({ path }) => path);
@@ -216,8 +216,8 @@ async function findDataInFolder(folder: string): Promise<FoundData> {
 }
 
 /**
- * What a server would load from a folder: its append-only file, unless its configuration turns that off. If that has no
- * keys and the other form does, the other form.
+ * The data that a server would load from a folder: its append-only file, unless its configuration turns that off. If
+ * the preferred form has no keys and the other form does, the other form is chosen.
  */
 async function findServerData(folder: string): Promise<FoundData> {
   const [manifest] = await manifestsIn(folder);
@@ -298,7 +298,7 @@ async function areEmpty(sources: readonly DataSource[]): Promise<boolean> {
   return true;
 }
 
-/** What the configuration file in a data folder says about the files to load, if there is exactly one. */
+/** Reads which files to load from the configuration file in a data folder, if there is exactly one. */
 async function readDataSettings([file, ...others]: readonly LocalDataFile[]): Promise<{
   isAppendOnly: boolean;
   names: string[];

@@ -57,7 +57,7 @@ export async function checkSnapshotHeads(
     const [file] = parts;
     // A frame that is cut off does not decode to a beginning of its content.
     if (file?.content !== 'snapshot' || file.hasEnvelope) continue;
-    // The file is read again as a whole, and that says why it cannot be.
+    // A read error is ignored here: the file is read again as a whole, which reports it.
     const head = Buffer.from(await readFileStart(file, TRIAL_HEAD_BYTES).catch(() => ''), 'latin1');
     if (head.length < TRIAL_HEAD_BYTES) continue;
     const mayBeLarge = file.isCompressed || bytes >= LARGE_FILE_BYTES;
@@ -134,7 +134,10 @@ export async function importData(
     : { ...restored, remarks: [...data.remarks, ...(restored.remarks ?? [])] };
 }
 
-/** Keeps a copy of the files in a volume while `act` runs. @throws what `act` throws; Failure, Cancelled */
+/**
+ * Keeps a copy of the files in a volume while `action` runs.
+ * @throws what `action` throws; Failure, Cancelled
+ */
 export async function withUpload<T>(
   monitor: NodeControl,
   { sources, isGuess }: FoundData,

@@ -22,7 +22,7 @@ export const backupOrigin = (backup: Backup): Text =>
     ? text('one shard of {0}', backup.topology.name)
     : text('{0}', backup.topology.name);
 
-/** For whoever takes a backup for all the data. Empty if it is. */
+/** A warning for whoever takes a backup for all the data. Empty if it has all the data. */
 export const oneShardRemarks = (backup: Backup): Text[] =>
   isOneShardBackup(backup)
     ? [

@@ -21,17 +21,17 @@ import { findDataMasters } from './data-masters';
 import { type RestoreOutcome, restoreBackup } from './restore/restore-backup';
 
 export interface CloneRequest {
-  /** What the source could not become. Still has the source's name. */
+  /** The spec that the source could not be changed to. It still has the source's name. */
   readonly wanted: Spec;
   readonly name: string;
-  /** The one that applications log in with; by default, that of the source, or else a generated one. */
+  /** The password that applications log in with; by default, that of the source, or else a generated one. */
   readonly password?: string | undefined;
   /** Identifies the topology file that describes it. */
   readonly mark?: string | undefined;
 }
 
 export interface CloneResult {
-  /** Of the new topology. */
+  /** The id of the new topology. */
   readonly id: string;
   readonly keys: number;
   readonly summary: Text;

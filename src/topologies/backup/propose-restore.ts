@@ -99,7 +99,10 @@ export async function proposeRestoreAsNew(
   };
 }
 
-/** What to confirm before a topology's data is replaced. @param sourceDescription says what replaces it */
+/**
+ * The confirmation to show before a topology's data is replaced.
+ * @param sourceDescription says what replaces the data
+ */
 async function replacementConfirmation(
   { monitor, features }: Application,
   topology: TopologySnapshot,

@@ -14,7 +14,7 @@ export interface Seed {
   readonly paths: readonly string[];
   /** Whether no image was named, so that the topology gets one that can load them. */
   readonly choosesImage?: boolean;
-  /** Is told how many keys were imported, and how many had expired. */
+  /** Called with a summary of how many keys were imported, and how many had expired. */
   readonly onLoaded?: (summary: Text) => void;
 }
 
@@ -46,7 +46,7 @@ export async function withImageForSeed(spec: Spec, seed: Seed | undefined): Prom
 
 /**
  * Checks the files of a seed, before anything is created.
- * @returns what imports them into the new topology
+ * @returns a function that imports them into the new topology
  * @throws Failure if one is missing or holds no data
  */
 export async function prepareSeed(app: Application, seed: Seed | undefined): Promise<LoadData | undefined> {

@@ -1,4 +1,4 @@
-/** What a server keeps beside its keys. */
+/** The data that a server keeps besides its keys: function libraries and search indexes. */
 
 import { hasSearchModule } from '../../core/model/parse/beside-keys';
 import { keyCountIn } from '../../core/model/parse/info';

@@ -60,7 +60,10 @@ async function readLibrariesAndIndexes(
   return { libraries: await readLibraries(server), indexes };
 }
 
-/** By database. The others say little, because a replica keeps an expired key until its master deletes it. */
+/**
+ * The number of keys without a TTL, by database. The others say little, because a replica keeps an expired key until
+ * its master deletes it.
+ */
 async function countPersistentKeys(server: ConnectedServer): Promise<Map<string, number>> {
   const counts = [...(await queryInfo(server, 'keyspace'))].map(([db, line]): [string, number] => {
     const [, keys, expiring] = /keys=(\d+),expires=(\d+)/.exec(line) ?? [];
@@ -94,7 +97,7 @@ export async function countUnmatchedKeys(
   return count;
 }
 
-/** A node whose cluster is down allows reads only for as long as this takes. */
+/** Runs `read` on a node. A node whose cluster is down allows reads only for as long as that takes. */
 export async function withReadAccess<T>(
   monitor: NodeControl,
   node: NodeSnapshot,

@@ -19,7 +19,7 @@ export type KeyVerdict = 'same' | 'missing' | 'extra' | 'different' | 'changing'
 
 export interface CompareOptions {
   readonly signal: AbortSignal;
-  /** Before Redis 7.0, a script would wait for the end of such a pause. */
+  /** Whether writes may be paused. Before Redis 7.0, a script would wait for the end of such a pause. */
   readonly mayWritesBePaused?: boolean;
   /** By how much two expiry times may differ if a server tells only what is left, as before Redis 7.0. In ms. */
   readonly expiryToleranceMs?: number;
@@ -124,7 +124,7 @@ export async function createKeyComparer(
   };
 }
 
-/** The verdicts, with a second opinion on those keys that were not the same. */
+/** The verdicts, after comparing once more the keys that were not the same. */
 async function recheckDiffering(
   keys: readonly Buffer[],
   verdicts: KeyVerdict[],
@@ -140,7 +140,10 @@ async function recheckDiffering(
   return verdicts;
 }
 
-/** In ms since 1970. The clocks of two machines may disagree about what has expired. 0 if the server does not tell. */
+/**
+ * A server's time in ms since 1970; 0 if it does not tell. The clocks of two machines may disagree about what has
+ * expired.
+ */
 export async function readServerTime(server: ConnectedServer): Promise<number> {
   const [seconds = 0, microseconds = 0] = replyItems((await tryInDatabase(server, 0, [['TIME']]))[0]).map(
     Number,

@@ -53,7 +53,7 @@ export async function compareReplica(
   const replica = { name: replicaNode.name, connection: replicaConnection };
   const pair = { master, replica, operation };
   try {
-    // Only cluster nodes know the first. Since 7.2, the second keeps our reads from deciding what a cache evicts.
+    // Only cluster nodes know READONLY. Since 7.2, NO-TOUCH keeps our reads from deciding what a cache evicts.
     for (const server of [master, replica])
       await tryInDatabase(server, 0, [['READONLY'], ['CLIENT', 'NO-TOUCH', 'ON']]);
     const example = (await findDifferingLibrary(pair)) ?? (await findDifferingKey(pair));
@@ -98,7 +98,7 @@ async function findDifferingKey(pair: ReplicaPair): Promise<string | undefined> 
     : undefined;
 }
 
-/** @param scannedServer the one of the two whose keys are compared */
+/** @param scannedServer the one of the two servers whose keys are compared */
 async function scanForDifferingKey(
   scannedServer: ConnectedServer,
   compare: KeyComparer,

@@ -57,7 +57,10 @@ export class KeyBatch {
     );
   }
 
-  /** An encoded SELECT, and a RESTORE for each key. @param readParkedDump reads a parked DUMP */
+  /**
+   * An encoded SELECT, and a RESTORE for each key.
+   * @param readParkedDump reads a DUMP that is parked on the server
+   */
   async *restoreCommands(
     readParkedDump: (name: Buffer, bytes: number) => AsyncIterable<Buffer>,
   ): AsyncGenerator<Buffer> {

@@ -16,7 +16,10 @@ import {
 export interface KeyDigest {
   /** The reply to TYPE, or `hyperloglog`, or `refused` for a key in a slot that the node does not serve. */
   readonly kind: string;
-  /** It covers the expiry of fields and members, and a stream's groups, without the times that each server keeps itself. */
+  /**
+   * The digest covers the expiry of fields and members, and a stream's groups, without the times that each server keeps
+   * itself.
+   */
   readonly value: string;
   /** Whether an equal value can have another digest, as those of modules and sparse HyperLogLogs can. */
   readonly isOpaque: boolean;
@@ -26,10 +29,10 @@ export interface KeyDigest {
 
 export const NO_KEY_DIGEST: KeyDigest = { kind: 'none', value: '', isOpaque: false, expires: 0 };
 
-/** What is read at once, so that clients do not wait long. In bytes, of which each element counts some more. */
+/** How much is read at once, so that clients do not wait long. In bytes, of which each element counts some more. */
 export const DIGEST_PAGE_BYTES = 2 ** 19;
 
-/** It has a cached count, which each server updates by itself. In bytes. */
+/** The header of a HyperLogLog is skipped: it has a cached count, which each server updates by itself. */
 export const HYPERLOGLOG_HEADER_BYTES = 16;
 
 /**

@@ -35,7 +35,7 @@ const LENGTH_BYTES: Readonly<Record<number, number>> = {
 /** The bytes of a `32` format before its content. */
 const HEADER_BYTES = 5;
 
-/** What `cmsgpack.unpack` turns into a table. */
+/** Packs strings so that `cmsgpack.unpack` turns them into a table. */
 export function packStrings(strings: readonly ByteString[]): Buffer {
   // One write for all strings, with gaps for their headers, takes a fraction of the time of one write for each.
   const gap = ' '.repeat(HEADER_BYTES);
@@ -106,7 +106,11 @@ if all == #keys then return ('1'):rep(#keys) elseif all == 0 then return ('0'):r
 for i, key in ipairs(keys) do found[i] = redis.call('EXISTS', key) == 1 and '1' or '0' end
 return table.concat(found)`;
 
-/** Whether each key exists. @param mode `together` is not for cluster nodes. @throws Failure */
+/**
+ * Whether each key exists.
+ * @param mode `together` is not for cluster nodes
+ * @throws Failure
+ */
 export async function checkKeysExist(
   server: ScriptServer,
   { db, keys }: KeyPage,

@@ -48,7 +48,10 @@ export async function tryInDatabase(
   return replies;
 }
 
-/** Like {@link tryInDatabase}. @throws Failure naming the server if it rejects a command */
+/**
+ * Like {@link tryInDatabase}.
+ * @throws Failure naming the server if it rejects a command
+ */
 export async function runInDatabase(
   server: ConnectedServer,
   db: number,

@@ -65,7 +65,10 @@ export async function readDumpDigests(
   return digests;
 }
 
-/** Like `digestsOf`, but with other values. @throws Failure, Cancelled, and connection errors */
+/**
+ * Like `readScriptDigests`, but its digests have other values.
+ * @throws Failure, Cancelled, and connection errors
+ */
 export async function readPlainDigests(server: ComparisonSide, request: DigestRequest): Promise<KeyDigest[]> {
   const digests = await readDumpDigests(server, request);
   const keyspace = [...(await queryInfo(server, 'keyspace')).values()].join();

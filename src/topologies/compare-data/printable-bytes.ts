@@ -15,7 +15,7 @@ export const printableBytes = (bytes: ByteString): string =>
     return ESCAPES[special] ?? (isVisible ? String(buffer) : buffer.toString('hex').replace(/../g, '\\x$&'));
   });
 
-/** Like {@link printableBytes}, with `…` in place of what follows the first `most` bytes. */
+/** Like {@link printableBytes}, with `…` in place of what follows the first `maxBytes` bytes. */
 export function printableStart(bytes: ByteString, maxBytes: number): string {
   if (bytes.length <= maxBytes) return printableBytes(bytes);
   // The cut must not fall inside a character, which has at most three continuation bytes.

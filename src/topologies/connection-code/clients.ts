@@ -43,7 +43,7 @@ export const CODE_GENERATORS: readonly CodeGenerator[] = [
   { name: 'URL', language: 'plaintext', code: connectionUrls },
 ];
 
-/** By their names without the language, such as `ioredis`. */
+/** The generators by their client's name without the language, such as `ioredis`. */
 export const CODE_GENERATORS_BY_ID: ReadonlyMap<string, CodeGenerator> = new Map(
   CODE_GENERATORS.map((client) => [
     client.name.replace(' (PowerShell)', '-powershell').replace(/ .*/, '').toLowerCase(),

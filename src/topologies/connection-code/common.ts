@@ -1,4 +1,4 @@
-/** What the code for clients has in common, whatever their language. */
+/** Helpers that the code for all clients shares, whatever their language. */
 
 import { type Address, type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
 import type { ClientLibrary } from './libraries/client-library';
@@ -28,7 +28,10 @@ export function failoverOptions(library: ClientLibrary, { shape, isEndpoint }: C
   return lines.filter((line) => typeof line === 'string');
 }
 
-/** What a reader has to know about these options. @param marker what begins a comment */
+/**
+ * The comment lines that explain these options.
+ * @param marker the characters that begin a comment
+ */
 export function failoverComments(options: readonly string[], marker = '//'): string[] {
   if (options.length === 0) return [];
   const comments = [`${marker} Lets the client leave a master that has failed.`];
@@ -37,7 +40,10 @@ export function failoverComments(options: readonly string[], marker = '//'): str
   return comments;
 }
 
-/** These options under their comment, as lines of an argument list. @param marker what begins a comment */
+/**
+ * The failover options under their comment, as lines of an argument list.
+ * @param marker the characters that begin a comment
+ */
 export function failoverOptionLines(library: ClientLibrary, info: ConnectionInfo, marker = '//'): string[] {
   const options = failoverOptions(library, info);
   return [...failoverComments(options, marker), ...options.map((option) => `${option},`)];

@@ -10,7 +10,10 @@ export const JAVA_PASSWORD_EXPRESSION = `System.getenv("${PASSWORD_VARIABLE}")`;
 
 export const JAVA_CA_FILE_EXPRESSION = `System.getenv("${CA_FILE_VARIABLE}")`;
 
-/** Declares `reachedAt`, unless no address needs translating. @param formatAddress creates the client's HostAndPort */
+/**
+ * Declares `reachedAt`, unless no address needs translating.
+ * @param formatAddress writes the code that creates the client's HostAndPort
+ */
 export function javaAddressMap(
   { natMap }: ConnectionInfo,
   formatAddress: (address: Address) => string,

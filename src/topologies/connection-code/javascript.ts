@@ -40,6 +40,6 @@ export function accessOptions({ user, password, tls }: ConnectionInfo, tlsOption
   return parts.filter((part) => part).join(', ');
 }
 
-/** The same, after the client's name. */
+/** Like {@link accessOptions}, after the client's name. */
 export const clientOptions = ({ name }: ClientLibrary, info: ConnectionInfo, tlsOption?: string): string =>
   [`${name}: ${singleQuoted(CLIENT_NAME)}`, accessOptions(info, tlsOption)].filter((part) => part).join(', ');

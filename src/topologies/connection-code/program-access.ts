@@ -19,9 +19,10 @@ import { FIRST_PORT_TIMEOUT_MS } from '../create/published-ports';
 export class NotConnectableFailure extends Failure {}
 
 /**
- * Refuses what would send programs on this machine to their own loopback address, where another Redis may listen.
- * @param machine the only one on which programs reach the ports, if it is not this one
- * @throws NoWayIn
+ * Refuses ports that are published only on another machine. Programs here would connect to their own loopback address,
+ * where another Redis may listen.
+ * @param machine the only machine on which programs reach the ports, if it is not this one
+ * @throws NotConnectableFailure
  */
 function assertPublishedLocally(machine: string | undefined): void {
   if (machine === undefined) return;
@@ -36,7 +37,7 @@ function assertPublishedLocally(machine: string | undefined): void {
   );
 }
 
-/** Makes sure that programs on this machine would reach new topologies. @throws NoWayIn, Failure */
+/** Makes sure that programs on this machine would reach new topologies. @throws NotConnectableFailure, Failure */
 export async function assertNewTopologiesReachable(monitor: EngineMonitor): Promise<void> {
   const { id, machines } = await monitor.connect();
   const { publishOn } = monitor.containerSettings();
@@ -46,10 +47,10 @@ export async function assertNewTopologiesReachable(monitor: EngineMonitor): Prom
 }
 
 /**
- * Makes sure that programs on this machine reach a topology. An engine that seems to be here may be elsewhere: its
- * socket can be forwarded, or mounted into the container that this runs in. Published ports then lead nowhere from here,
- * or to another server.
- * @throws NoWayIn, Failure
+ * Makes sure that programs on this machine reach a topology. An engine that seems to be local may be remote: its socket
+ * can be forwarded, or mounted into the container that this process runs in. Published ports then lead nowhere from
+ * here, or to another server.
+ * @throws NotConnectableFailure, Failure
  */
 export async function assertConnectable(
   monitor: EngineMonitor,
@@ -65,7 +66,7 @@ export async function assertConnectable(
   assertPublishedLocally(info.onlyOn);
   // Docker publishes ports on the machine that has its bridges.
   if (nodes.some(({ container }) => hasBridge(container?.networkId))) return;
-  // All ports are published on the same machine, so one shows which that is. `waitForPorts` waits for the others.
+  // All ports are published on the same machine, so checking one port is enough. `waitForPorts` waits for the others.
   const publishedNodes = nodes.filter(({ container }) => container?.publishedPort !== undefined);
   const node = requireExisting(publishedNodes.find(observedRole) ?? publishedNodes[0]);
   const publishedAddress = requireExisting(publishedAt(engine, node.container));
@@ -102,8 +103,8 @@ export interface ProgramAccess {
 
 /**
  * Finds out how programs on this machine connect to a topology.
- * @param folder where to write the certificate of the topology's authority, if it uses TLS
- * @throws NoWayIn, Failure
+ * @param folder where to write the topology's CA certificate, if it uses TLS
+ * @throws NotConnectableFailure, Failure
  */
 export async function prepareProgramAccess(
   monitor: EngineMonitor,
@@ -116,7 +117,7 @@ export async function prepareProgramAccess(
   await assertConnectable(monitor, topology, info);
   const caFile = await writeCaFile(monitor, topology.id, folder);
   const variables = {
-    // By its name, programs can have the topology failed over, or a node killed.
+    // With the topology's name, programs can request a failover, or have a node killed.
     REDIS_TOPOLOGY: topology.name,
     ...clientEnvironmentOf(info, password),
     ...natMapVariable(info),

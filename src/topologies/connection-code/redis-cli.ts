@@ -34,7 +34,7 @@ export function redisCliCode(info: ConnectionInfo): string {
   );
 }
 
-/** The same for PowerShell. */
+/** The commands of {@link redisCliCode}, for PowerShell. */
 export function redisCliPowerShellCode(info: ConnectionInfo): string {
   const powerShellHostOptions = ({ host, port }: Address): string =>
     `-h ${powerShellString(host)} -p ${port}`;

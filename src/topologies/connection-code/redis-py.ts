@@ -20,8 +20,8 @@ function accessArguments({ password, user, tls }: ConnectionInfo): string | unde
 }
 
 /**
- * The same for sentinels, which require a password only in topologies with users. Given options of their own, they no longer
- * get the client's timeout.
+ * Login and TLS options for sentinels, which require a password only in topologies with users. With options of their
+ * own, sentinel connections do not inherit the client's timeout.
  */
 function sentinelKwargs(info: ConnectionInfo): string | undefined {
   const access = accessArguments({ ...info, password: info.user !== undefined });

@@ -3,7 +3,7 @@ import { type ConnectionInfo, formatHostPort } from '../../core/model/connection
 import { failoverComments, failoverOptions, firstNode, joinCodeLines } from './common';
 import { LETTUCE, SPRING_WATCHDOG, springProperties } from './libraries/java-libraries';
 
-/** A properties file is read as Latin-1, and Spring would put a variable in for a placeholder. */
+/** A properties file is read as Latin-1, and Spring would expand `${…}` as a placeholder. */
 const escapePropertyValue = (value: string): string =>
   value
     .replaceAll('${', '\\${')

@@ -18,7 +18,7 @@ import type { UpRequest } from './propose-creation';
 import { waitForPorts, waitForPortsOrNotify } from './published-ports';
 import { assertFreePorts, portNeeds } from './wanted-ports';
 
-/** How long restarted servers may take to load their data and connect to each other, ms. */
+/** How long restarted servers may take to load their data and connect to each other. */
 const READY_TIMEOUT_MS = 60_000;
 
 /**
@@ -102,7 +102,7 @@ export async function bringUp(
       existingTopology.state === 'partial' || existingTopology.missing !== undefined || ('ifNeeded' as const),
   };
   const result = await runOperation(app, existingTopology, options, operation, createOrStartTopology);
-  // Without containers, its password could not be read before.
+  // The topology had no containers before, so its password could not be read then.
   if (password !== undefined && existingTopology.state !== 'complete')
     await assertPassword(app, existingTopology, password);
   if (!result.made)

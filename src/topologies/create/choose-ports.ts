@@ -44,8 +44,8 @@ export async function choosePorts(engine: Engine, spec: Spec): Promise<Spec> {
 /**
  * Finds `count` consecutive ports, starting at `from`, that are free on the engine and on this host.
  * @param highest the last port that may be used
- * @param knownUsedPorts the ports that are taken, if the caller has asked the engine already
- * @returns the first of them
+ * @param knownUsedPorts the ports that are in use, if the caller has asked the engine already
+ * @returns the first port of the range
  * @throws Failure when there is no such range
  */
 export async function firstFreePort(
@@ -111,7 +111,7 @@ export async function chooseSharedPorts(
   return { data: await withSpare('data'), sentinels: await withSpare('sentinels') };
 }
 
-/** Lima looks at its ports every three seconds. ms */
+/** Lima checks its ports every three seconds. */
 const PORT_RELEASE_TIMEOUT_MS = 5000;
 
 /**

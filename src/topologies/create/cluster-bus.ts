@@ -24,8 +24,9 @@ const allowsPlainBus = (line: string): boolean =>
   lastDirectiveArgs(BUS_PROTECTION_DIRECTIVE, parseDirectives(line))?.[0]?.toLowerCase() === 'no';
 
 /**
- * A data node's configuration with that line if its server needs it, and without it if the server may not know it.
- * Patches of older releases that know the setting have it off anyway. A user's own `yes` is left for the server to judge.
+ * Adds `ALLOW_PLAIN_BUS` to a data node's configuration if its server needs the line, and removes it if the server may
+ * not know it. Patches of older releases that know the setting have it off anyway. A user's own `yes` is left for the
+ * server to judge.
  */
 export function withBusSetting(conf: string, server: ServerVersion): string {
   const lines = conf.split('\n');
@@ -36,9 +37,10 @@ export function withBusSetting(conf: string, server: ServerVersion): string {
 }
 
 /**
- * A shell command that does the same where an export runs, because a tag such as `redis:8` may mean another release
- * there. A server that knows the setting has its name in its program file. It contains no single quotes.
- * @param executable and `file` are words for the shell
+ * A shell command that does what {@link withBusSetting} does, but on the machine where an export runs, because a tag
+ * such as `redis:8` may mean another release there. A server that knows the setting has its name in its executable. The
+ * command contains no single quotes.
+ * @param executable and `file` are shell words
  */
 export const busSettingCommand = (executable: string, file: string): string =>
   `sed -i "/^${ALLOW_PLAIN_BUS}/d" ${file}; if grep -q ${BUS_PROTECTION_DIRECTIVE} "$(command -v ${executable})"; then echo ${ALLOW_PLAIN_BUS} >> ${file}; fi`;

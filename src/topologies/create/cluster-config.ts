@@ -120,7 +120,9 @@ export const commandsAfterForming = (spec: ClusterSpec): string[][] => [
   ['CONFIG', 'REWRITE'],
 ];
 
-/** The value in the user's own lines, whichever it is: servers add values, as Valkey 9.2 has `if-empty`. */
+/**
+ * The value in the user's own lines, taken as it is, because servers add new values, such as `if-empty` in Valkey 9.2.
+ */
 const configuredNoFailover = (lines: readonly string[]): string | undefined =>
   lastDirectiveArgs('cluster-replica-no-failover', parseDirectives(lines.join('\n')))?.[0];
 

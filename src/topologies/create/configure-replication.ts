@@ -36,7 +36,7 @@ export async function configureReplication(
 
 /**
  * Makes a node a replica of a master and waits until it has the data.
- * @param timeoutMs how long copying the data may take, in ms
+ * @param timeoutMs how long copying the data may take
  */
 export async function replicateFrom(
   replica: NodeHandle,
@@ -46,13 +46,13 @@ export async function replicateFrom(
 ): Promise<void> {
   await replica.connection.run(['REPLICAOF', master.address, String(master.port)]);
   await waitForLinkUp(replica, signal, timeoutMs, master);
-  // Keeps it a replica of that master after a restart.
+  // The rewrite keeps the node a replica of that master after a restart.
   await replica.connection.run(['CONFIG', 'REWRITE']);
 }
 
 /**
  * Waits until a replica's link to its master is up.
- * @param timeoutMs how long copying the master's data may take, in ms
+ * @param timeoutMs how long copying the master's data may take
  * @param master if given, the wait also ends if the copying keeps starting over
  * @throws Failure with the replica and the state of its link
  */
@@ -77,7 +77,7 @@ export async function waitForLinkUp(
   );
 }
 
-/** Full synchronizations for each replica that no restart or lost connection explains. */
+/** From this many full synchronizations per replica on, no restart or lost connection explains them. */
 const SYNC_LOOP_THRESHOLD = 4;
 
 /** @returns a check that looks at the master once a second, and throws Failure if it keeps starting full synchronizations */

@@ -111,7 +111,7 @@ export async function introduceSentinels(
         )
       ).filter((l) => l !== undefined);
       if (gaps.length === 0) return true;
-      // A sentinel that has not subscribed yet misses them, which is likely only at first.
+      // A sentinel that has not subscribed yet misses the hello messages, which is likely only at first.
       if (round < 10 || round % 8 === 0) await master.connection.batch(hellos);
       round++;
       return new NotYet(gaps.join('; '));
@@ -120,7 +120,7 @@ export async function introduceSentinels(
   );
 }
 
-/** What a sentinel does not know yet, in words; undefined when it knows all. */
+/** Describes how many replicas and sentinels a sentinel does not know yet; undefined when it knows all. */
 async function describeMissingPeers(
   sentinel: NodeHandle,
   masterName: string,

@@ -57,12 +57,12 @@ export async function configureServers(
 
 type ProbedNode = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
 
-/** Machines learn of each other's containers by gossip, which can take a few seconds. ms */
+/** Machines learn of each other's containers by gossip, which can take a few seconds. */
 const REACH_TIMEOUT_MS = 15_000;
 
 /**
- * Checks that new nodes are reached from other machines of a Swarm. If a firewall blocks the overlay network, Docker
- * starts them without any error. A machine with new nodes is tried from two others: from all, if there are three.
+ * Checks that new nodes can be reached from other machines of a Swarm. If a firewall blocks the overlay network, Docker
+ * starts them without any error. Each machine with new nodes is probed from up to two other machines.
  * @param runningNodes nodes of the topology that are running already
  * @throws Failure that names two machines and the ports to open; Cancelled
  */

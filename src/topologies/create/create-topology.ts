@@ -53,16 +53,19 @@ import { planTopology, type TopologyPlan, type TopologyPlanInput } from './plan-
 import { findRejectedLine } from './rejected-line';
 import { canLockOut, endSeedLockout, planWithLockout } from './seed-lockout';
 
-/** How long the readiness checks may take to pass once the nodes are connected, in ms. */
+/** How long the readiness checks may take to pass once the nodes are connected. */
 export const VERIFICATION_TIMEOUT_MS = 20_000;
 
-/** Other commands wait for a sign of life from a creation, unless it is a run's, so it gives one often. ms */
+/**
+ * Other commands wait for a creation to renew its lease, unless the topology belongs to a run, so the interval is
+ * short.
+ */
 const LEASE_RENEWAL_INTERVAL_MS = 500;
 
 /** Loads the first data of a new topology. If it throws, the topology is removed. */
 export type LoadData = (topologyId: string, operation: OperationContext) => Promise<void>;
 
-/** Loading has left the servers unusable, and will take another way on new ones. */
+/** Loading has left the servers unusable. The topology is created again, and its data is loaded by another method. */
 export class CreationRestartNeeded extends Failure {}
 
 /** The new nodes cannot be reached from here, although this machine seemed to be in the engine's networks. */
@@ -242,7 +245,10 @@ async function createOnce(
   }
 }
 
-/** While this process stood still, another may have finished the topology and stored data in it. @throws LockLost, Failure */
+/**
+ * While this process was suspended, another may have finished the topology and stored data in it.
+ * @throws LockLost, Failure
+ */
 async function assertStillCreator(lease: WorkLease, id: string, name: string): Promise<void> {
   await lease.prove().catch((error: unknown) => {
     throw error instanceof LeaseLost ? lockLostFailure(id, name) : error;
@@ -289,7 +295,7 @@ async function allOrFirstError<A, B>(both: [Promise<A>, Promise<B>]): Promise<[A
   return Promise.all(both);
 }
 
-/** Cleanup is retried this often, at this interval in ms: an engine that went away may come back. */
+/** Cleanup is retried because an engine that went away may come back. */
 const MAX_CLEANUP_ATTEMPTS = 10;
 
 const CLEANUP_RETRY_DELAY_MS = 2000;

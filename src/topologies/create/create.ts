@@ -20,7 +20,7 @@ import { waitForPortsOrNotify } from './published-ports';
 export const withFreePorts = async ({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Spec> =>
   choosePorts(await monitor.connect(), spec);
 
-/** Names the topology or container that has one of some consecutive ports; undefined if none has. @throws Failure */
+/** Names the topology or container that uses a port of the range; undefined if none does. @throws Failure */
 export const describePortRangeOwner = async (
   { monitor }: Pick<Application, 'monitor'>,
   firstPort: number,
@@ -64,7 +64,7 @@ export async function setUpTopology(
 
 /**
  * Removes a topology created by this extension, along with its data.
- * @param isRunOver whether it belonged to a run, whose successor is faster with what is known about the image
+ * @param isRunOver whether it belonged to a run; what is known about the image is then kept, to speed up the next run
  * @throws PartlyRemoved if a machine does not respond: the rest is removed when it does; Failure
  */
 export async function tearDownTopology(
@@ -95,7 +95,7 @@ function removeRestLater(app: Application, topology: TopologySnapshot): void {
     const remainingTopology = monitor.store.get(topology.id);
     if (remainingTopology?.nodes.some(({ container }) => container?.machineIsAway)) return;
     unsubscribe();
-    // Somebody else was faster, or another engine is used now.
+    // Another process has removed the topology, or a different engine is in use.
     if (!remainingTopology) return;
     tearDownTopology(app, topology, { signal: NEVER_ABORTED, step() {} }).catch(
       warnOnError(log, `removing the rest of ${topology.name}`),

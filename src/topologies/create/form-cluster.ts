@@ -77,8 +77,8 @@ async function waitForReplicasListed(nodes: readonly NodeHandle[], signal: Abort
   await waitUntil(
     text('waiting for the nodes to agree on the cluster'),
     async () => {
-      // Its message over the bus has the sender's offset, which the others would learn only with the next ping. Where
-      // it fails or lacks the offset, as in Valkey, they still do.
+      // PUBLISH sends a bus message with the sender's offset, which the other nodes would otherwise learn only with the
+      // next ping. If it fails or lacks the offset, as in Valkey, they still learn it from that ping.
       if (mastersStartAsReplicas(masters.length))
         await Promise.all(
           replicas.map((node) => node.connection.batch([['PUBLISH', OFFSET_GOSSIP_CHANNEL, '']])),
@@ -138,8 +138,8 @@ async function takeOver(
       const view = await readClusterView(node);
       const myself = view.peers.find((p) => p.id === view.myId);
       if (myself?.flags.includes('master') && myself.slots.length > 0) return myself.configEpoch;
-      // It must have seen a working cluster while still a replica; otherwise it would refuse writes for two seconds as
-      // a master.
+      // The node must have seen a working cluster while still a replica; otherwise it would refuse writes for two
+      // seconds as a master.
       if (view.state !== 'ok' || view.currentEpoch < previousEpoch)
         return new NotYet(`${node.name}: cluster_state ${view.state}, epoch ${view.currentEpoch}`);
       const reply = (await node.connection.batch([['CLUSTER', 'FAILOVER', 'TAKEOVER']]))[0];
@@ -167,7 +167,10 @@ export async function waitForClusterAgreement(
   );
 }
 
-/** Leaves out nodes that were not asked: one that is gone stays listed by those that knew it, but a new node never hears of it. */
+/**
+ * Leaves out nodes that were not queried: a removed node stays listed by the nodes that knew it, but a new node never
+ * hears of it.
+ */
 const replicationSignature = (view: ClusterView, queriedViews: readonly ClusterView[]) =>
   view.peers
     .filter((p) => queriedViews.some(({ myId }) => myId === p.id))

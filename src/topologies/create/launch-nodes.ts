@@ -48,7 +48,7 @@ export interface LaunchOptions {
   readonly addition: string | undefined;
   /** The lease under which the nodes are created (core/locks/work-lease.ts). */
   readonly creator: string;
-  /** Marks it as the topology of a run, which the next run removes if this process is killed. */
+  /** Whether the topology belongs to a run. The next run removes it if this process is killed. */
   readonly temporary?: boolean;
   /** The port on which the first node is published, if its own has to stay free on the host. */
   readonly firstPublishedAs?: number | undefined;
@@ -56,7 +56,10 @@ export interface LaunchOptions {
   readonly loader?: Login | undefined;
 }
 
-/** Creates and starts the containers of all nodes. @param connections receives each connection, for the caller to close */
+/**
+ * Creates and starts the containers of all nodes.
+ * @param connections receives each connection, for the caller to close
+ */
 export async function launchNodes(
   engine: Engine,
   options: LaunchOptions,
@@ -162,7 +165,7 @@ export function connectToNewNode(
   };
 }
 
-/** @param holderId the id of the container whose network it shares, if any */
+/** @param holderId the id of the container whose network the node shares, if any */
 async function createNode(
   engine: Engine,
   options: LaunchOptions,

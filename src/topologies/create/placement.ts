@@ -6,7 +6,7 @@ import { type Text, text } from '../../core/model/text';
 import { findNodeAt, peerAddressesOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 
-/** A node, as far as its machine depends on it. */
+/** The properties of a node that decide which machine it gets. */
 interface PlaceableNode {
   readonly role: IntendedRole;
   /** Undefined for sentinels. */
@@ -20,7 +20,7 @@ export const isEncrypted = (
   settings: { readonly encryptNetwork?: boolean | undefined; readonly publishOn: string },
 ): boolean => tls === true || (settings.encryptNetwork === true && isLoopback(settings.publishOn));
 
-/** What to know about machines before a topology is spread over them. @param encrypted see {@link isEncrypted} */
+/** Warns about the machines that a topology is to be spread over. @param encrypted see {@link isEncrypted} */
 export function machineWarnings(
   machines: readonly SwarmMachineInfo[],
   encrypted: boolean,
@@ -53,7 +53,7 @@ type WithMachine<T> = T & { readonly machine?: string | undefined };
 /**
  * Distributes nodes over the machines of a Swarm, so that the failure of one costs as little as possible: nodes of the
  * same shard are on different machines, and so are sentinels, then masters, then all nodes, as far as there are enough
- * machines. Without machines, nodes have no place.
+ * machines. Without machines, the nodes are returned unchanged.
  * @param existingNodes nodes that have a machine already
  */
 export function placeNodes<T extends PlaceableNode>(
@@ -86,7 +86,7 @@ export const firstOnEachMachine = <T extends { readonly machine?: string | undef
   nodes: readonly T[],
 ): T[] => nodes.filter(({ machine }, i) => nodes.findIndex((one) => one.machine === machine) === i);
 
-/** The machines whose failure would leave fewer than `needed` of some nodes. */
+/** The machines whose failure would leave fewer than `needed` of the given nodes. */
 export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {
   const nodesNotOn = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
   return machinesOf(nodes).filter((machine) => nodesNotOn(machine).length < needed);
@@ -100,7 +100,7 @@ interface ServerAddress {
 const unlistedServers = (topology: TopologySnapshot): ServerAddress[] =>
   topology.nodes.flatMap(peerAddressesOf).filter(({ ip, port }) => !findNodeAt(topology, ip, port));
 
-/** The machines of a Swarm whose containers nobody has listed, if the labels or the servers know of further nodes. */
+/** The machines of a Swarm whose containers could not be listed, if the labels or the servers know of further nodes. */
 export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] {
   const { unseenMachines, absentMachines = [] } = topology;
   if (unseenMachines) return unseenMachines;
@@ -109,8 +109,9 @@ export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] 
 }
 
 /**
- * Whether a server that is not listed may be a node of ours. Each of those has a port of its own, from the first port on.
- * The labels cannot tell: they still count removed nodes, and miss those that were added on an unlisted machine.
+ * Whether a server that is not listed may be a node that we created. Each such node has a distinct port, from the first
+ * port on. The labels cannot tell: they still count removed nodes, and miss those that were added on an unlisted
+ * machine.
  */
 export function mayBeOwnNode({ spec, nodes }: TopologySnapshot, { port }: ServerAddress): boolean {
   if (!spec) return true;

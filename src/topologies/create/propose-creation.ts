@@ -14,7 +14,7 @@ import { isEncrypted, machineWarnings } from './placement';
 import { describeSize, exposureWarnings, sizeOf, specSummaryParts, specWarnings } from './spec-summary';
 import { movedPortRemarks, type PortNeeds } from './wanted-ports';
 
-/** Makes fields require the password that the user chose. @throws Failure if they rule out a password */
+/** Sets `auth` in the fields if the user chose a password. @throws Failure if the fields rule out a password */
 export function withChosenPassword(fields: object, password: string | undefined): TopologyFields {
   const normalized = normalizeFields(fields);
   if (password === undefined) return normalized;
@@ -25,7 +25,7 @@ export function withChosenPassword(fields: object, password: string | undefined)
 /**
  * Plans a new topology on the next free ports. Its result is the topology's id.
  * @param password generated if it is needed and omitted
- * @param userPlacement if the user chose its ports, which then stay as they are, and its machines
+ * @param userPlacement set if the user chose the ports, which then stay as they are, and the machines
  * @throws Failure
  */
 export async function proposeCreation(
@@ -63,12 +63,12 @@ export interface UpRequest {
   readonly asked?: TopologyFields;
   /** Identifies the topology file that describes it. */
   readonly mark?: string | undefined;
-  /** The one that applications log in with; generated if omitted. */
+  /** The password that applications log in with; generated if omitted. */
   readonly password?: string | undefined;
   readonly seed?: Seed | undefined;
 }
 
-/** What could go wrong between the machines of a Swarm that a new topology is spread over. */
+/** Warns about what could go wrong between the machines of a Swarm that a new topology is spread over. */
 export async function swarmWarnings({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Text[]> {
   const { machines, machineFacts } = await monitor.connect();
   const usedMachines = machineFacts.filter(({ name }) => machines.includes(name));
@@ -77,7 +77,7 @@ export async function swarmWarnings({ monitor }: Pick<Application, 'monitor'>, s
   );
 }
 
-/** What those who created a topology without a confirmation have to know: who else can use it, and which ports it got. */
+/** Warnings for a topology that was created without a confirmation: who else can use it, and which ports it got. */
 export function creationWarnings(
   { spec, nodes }: TopologySnapshot,
   requestedSpec: Spec,
@@ -111,7 +111,7 @@ export function proposeTopologyRemoval(app: Application, topology: TopologySnaps
   };
 }
 
-/** What removing a topology deletes, line by line. */
+/** Lists what removing a topology deletes, line by line. */
 function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
   const hasHolder = sharesNetwork(spec) && nodes.length > 0 && !missing?.holder;
   const volumes = new Set([

@@ -22,7 +22,7 @@ import { assertFreePorts, portNeeds } from './wanted-ports';
 /**
  * Plans to create a topology, finish its creation or start its stopped nodes, and to wait until it is ready. Its result
  * is the topology's id.
- * @param onRemark is told about risks of a new topology, and about interrupted drills that were undone
+ * @param onRemark receives the risks of a new topology, and the interrupted drills that were undone
  * @throws Failure if it exists, but not as requested
  */
 export async function proposeUp(
@@ -86,7 +86,7 @@ export async function proposeUp(
       onRemark(
         text('{0}. {1} was rebuilt from its existing volumes.', missingDescription, existingTopology.name),
       );
-      // Only now is everything about it known.
+      // The topology's spec is fully known only after the rebuild.
       if (requestedFields)
         await assertAsRequested(app, app.monitor.store.get(id) ?? existingTopology, requestedFields);
       return id;

@@ -16,10 +16,10 @@ import { explainUnprovenAddress, repliesAt } from '../../core/redis/published-po
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
 
-/** How long the first port may take. Lima looks for new ones every three seconds. ms */
+/** How long the first port may take. Lima checks for new ports every three seconds. */
 export const FIRST_PORT_TIMEOUT_MS = 5000;
 
-/** How much longer the others may take, once it is certain that ports are forwarded to this machine. ms */
+/** How much longer the other ports may take, once it is certain that ports are forwarded to this machine. */
 const OTHER_PORTS_TIMEOUT_MS = 15_000;
 
 interface PublishedPortProbe {
@@ -59,7 +59,7 @@ export async function waitForPorts(
   silentPorts = await pollSilentPorts(scaleTimeout(FIRST_PORT_TIMEOUT_MS), silentPorts, signal);
   const answeringPort = ports.find((port) => !silentPorts.includes(port));
   if (silentPorts.length === 0 || !isCreatedByUs || !answeringPort) return;
-  // What has answered may be a Redis that is installed on this machine.
+  // The server that has answered may be a Redis that is installed on this machine.
   if ((await explainUnprovenAddress(answeringPort.target, answeringPort.published)) !== undefined) return;
   silentPorts = await pollSilentPorts(scaleTimeout(OTHER_PORTS_TIMEOUT_MS), silentPorts, signal);
   if (silentPorts.length === 0) return;
@@ -107,7 +107,7 @@ function publishedPortProbes(
   });
 }
 
-/** Asks until all ports have answered, or the time is over. @returns those that have not */
+/** Polls until all ports have answered, or the time is up. @returns the ports that have not answered */
 async function pollSilentPorts(
   timeoutMs: number,
   ports: readonly PublishedPortProbe[],

@@ -50,7 +50,7 @@ export async function endSeedLockout(
   await monitor.queryNodes(topologyId);
 }
 
-/** Ending a lockout takes both commands. */
+/** Ending a lockout needs both ACL and CONFIG, so neither may be renamed. */
 export const canLockOut = ({ extraConfig }: Spec): boolean =>
   !parseDirectives(extraConfig.join('\n')).some(
     ([name, command = '']) => name === 'rename-command' && /^(acl|config)$/i.test(command),

@@ -83,7 +83,10 @@ const PERSISTENCE_LINES: Readonly<Record<Persistence, readonly string[]>> = {
   rdb: ['save 900 1', 'save 300 10', 'save 60 1000', 'appendonly no'],
 };
 
-/** The sentinel.conf a sentinel starts with. Once replication links are up, it is told by command what to monitor. */
+/**
+ * The sentinel.conf that a sentinel starts with. It gets its master with SENTINEL MONITOR once the replication links
+ * are up.
+ */
 export function initialSentinelConf(
   spec: Spec,
   port: number,
@@ -94,7 +97,7 @@ export function initialSentinelConf(
   return [...portConfigLines(spec, port), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
 }
 
-/** The options of a monitored master, by the field of a spec. */
+/** Pairs of a spec's field and the matching option of a monitored master. */
 export const SENTINEL_TIMINGS = [
   ['downAfterMs', 'down-after-milliseconds'],
   ['failoverTimeoutMs', 'failover-timeout'],

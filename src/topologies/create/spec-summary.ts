@@ -104,7 +104,7 @@ export function specWarnings(spec: Spec, publishOn: string, machines?: readonly 
   return [...specProblems(spec, [], machines).map(({ what }) => what), ...exposureWarnings(spec, publishOn)];
 }
 
-/** What other machines can do without a login. */
+/** Warns about what other machines can do without a login. */
 export function exposureWarnings({ auth, shape, image }: Spec, publishOn: string): Text[] {
   if (isLoopback(publishOn)) return [];
   if (auth === 'none') return [text('Open to the network without a password.')];
@@ -204,9 +204,9 @@ export function describeSize(size: TopologySize): Text {
 }
 
 /**
- * What each machine of a Swarm gets, alike ones together: "one, two: 1 master, 1 replica each". Empty for a single
- * engine.
- * @param absentMachines its machines that get nothing
+ * Describes the nodes that each machine of a Swarm gets, and groups machines with the same roles: "one, two: 1 master,
+ * 1 replica each". Empty for a single engine.
+ * @param absentMachines the machines of the Swarm that get no nodes
  */
 export function describePlacement(
   spec: Spec,
@@ -233,7 +233,7 @@ const describeAbsence = ({ name, address, state }: AbsentMachine): Text =>
       )
     : text('{0}: no nodes, because this machine is not responding', name);
 
-/** What a size requires: "6 containers", and the quorum for Sentinel. */
+/** Describes what a size requires: "6 containers", and the quorum for Sentinel. */
 export function describeSizeRequirements(spec: Spec): Text {
   const count = containerCount(spec);
   const containers = count === 1 ? text('1 container') : text('{0} containers', count);

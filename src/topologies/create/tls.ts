@@ -11,7 +11,7 @@ const NODE_KEY = `${TLS_FOLDER}/node.key`;
  */
 export const CA_KEY = `${TLS_FOLDER}/ca.key`;
 
-/** Certificates that expire within this time, in ms, are reported, and renewed when the occasion arises. */
+/** Certificates that expire within this time are reported, and renewed when the occasion arises. */
 export const CERTIFICATE_EXPIRY_THRESHOLD_MS = 30 * 86_400_000;
 
 /**
@@ -25,7 +25,6 @@ export const RELOAD_CERTIFICATES_COMMAND: readonly string[] = [
   `/data/${NODE_CERTIFICATE}`,
 ];
 
-/** An index that gives a node no copy of the authority's key. */
 export const INDEX_WITHOUT_CA_KEY = -1;
 
 /**

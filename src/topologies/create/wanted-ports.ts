@@ -1,4 +1,7 @@
-/** What becomes of the ports that a user names: the same for flags, `--set`, files and the library. */
+/**
+ * Decides how the ports that a user names are treated. The rules are the same for flags, `--set`, files and the
+ * library.
+ */
 
 import { randomInt } from 'node:crypto';
 import type { Application } from '../../core/application';
@@ -115,7 +118,7 @@ const PORT_STEP = 16;
  */
 export const randomDataPort = (): number => 10_000 + PORT_STEP * randomInt(600);
 
-/** Beside a named first port, the sentinels have their usual ports, or the next free ones. */
+/** If the first port is named, the sentinels keep their usual ports, or get the next free ones. */
 function withRandomPorts(spec: Spec, needs: PortNeeds, avoided: readonly number[]): Spec {
   if (needs.firstPort) return spec;
   const firstPort = randomDataPort();

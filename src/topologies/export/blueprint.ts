@@ -68,7 +68,7 @@ export type SentinelSettings = Required<
   Pick<SentinelSpec, 'masterName' | 'quorum' | 'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs'>
 >;
 
-/** What a snapshot does not tell about a topology. */
+/** The facts about a topology that its snapshot does not contain. */
 interface BlueprintOptions
   extends Pick<Blueprint, 'server' | 'password'>,
     Partial<Pick<Blueprint, 'name' | 'modules' | 'entryPoint'>> {
@@ -104,7 +104,7 @@ export function blueprintOf(snapshot: TopologySnapshot, options: BlueprintOption
     role: BlueprintNode['role'],
     master?: NodeSnapshot,
   ): BlueprintNode => {
-    // `places` has an entry for every node of the snapshot.
+    // `namesAndPorts` has an entry for every node of the snapshot.
     const nameAndPorts = namesAndPorts.get(node) as NodeNameAndPorts;
     return {
       ...nameAndPorts,
@@ -193,7 +193,7 @@ function chooseNamesAndPorts(
 const replaceNamePrefix = (container: string, from: string, to: string): string =>
   `${to}-${container.startsWith(`${from}-`) ? container.slice(from.length + 1) : container}`;
 
-/** A server in its machine's own network is reachable there under its own port. */
+/** A server on the host network is reachable on the host under its own port. */
 export const hostPortOf = ({ port, container }: NodeSnapshot): number | undefined =>
   container?.publishedPort ?? (container?.networkName === 'host' ? port : undefined);
 

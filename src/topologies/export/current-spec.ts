@@ -53,11 +53,13 @@ export const withMissingNodes = (snapshot: TopologySnapshot): TopologySnapshot =
 export const isFullyWired = (snapshot: TopologySnapshot): boolean =>
   snapshot.state === 'complete' && !isBeingWired(snapshot);
 
-/** Like {@link currentSpecOf}, but for what a topology is meant to be, also if only a part of it is there. */
+/** Like {@link currentSpecOf}, but for what a topology is meant to be, even if only a part of it exists. */
 export const intendedSpec = (snapshot: TopologySnapshot): Spec =>
   (!isFullyWired(snapshot) && snapshot.spec) || currentSpecOf(withMissingNodes(snapshot));
 
-/** Whether nodes announce themselves to clients on the host may have changed since creation. Empty if not. */
+/**
+ * The field `clients`, if the addresses that the nodes announce have changed since creation; otherwise an empty object.
+ */
 function changedClientsField(
   snapshot: TopologySnapshot,
   { clients = 'containers' }: Pick<ClusterSpec, 'clients'>,

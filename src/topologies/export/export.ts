@@ -92,7 +92,7 @@ export async function readBlueprint(
   return { ...blueprint, remarks };
 }
 
-/** Gives the nodes whose containers were removed one like that of another node, so that they are exported too. */
+/** Gives each node whose container was removed a container like that of `templateNode`, so that it is exported too. */
 function withPlaceholderContainers(topology: TopologySnapshot, templateNode: NodeSnapshot): TopologySnapshot {
   if (!topology.missing) return topology;
   const nodes = topology.missing.nodes.map(({ remains: { containerName: name }, ...node }) => ({
@@ -119,7 +119,8 @@ export async function specToExport(
 ): Promise<Spec> {
   const { spec, state, nodes } = topology;
   if (!spec && nodes.length === 0) assertActionPossible(topology, 'export');
-  // Only its volumes tell whether the others were never created. Reading them is not worth a download.
+  // Only the volumes show whether the missing nodes were never created. Reading them is not worth downloading the
+  // image.
   const canReadVolumes = spec && state === 'partial' && (await hasImage(await monitor.connect(), spec.image));
   return (
     (canReadVolumes && (await readSpecIfUnused({ monitor, topology, operation }))) || intendedSpec(topology)

@@ -20,16 +20,16 @@ import { readBaselineSettings } from '../servers/hand-made';
 
 export interface ExportedSpec {
   readonly spec: Spec;
-  /** What it leaves out. They name settings, never values. */
+  /** Remarks on what the spec leaves out. They name settings, never values. */
   readonly remarks: readonly Text[];
 }
 
-/** They follow from the field `clients`, which is observed by itself. */
+/** These settings follow from the field `clients`, which is observed separately. */
 const ANNOUNCE_SETTINGS = ['cluster-announce-hostname', 'cluster-preferred-endpoint-type'];
 
 /**
  * @param freshSettings the settings of a server that was just started from the spec
- * @param runningSettings those of the data nodes that respond
+ * @param runningSettings the settings of the data nodes that respond
  */
 function withRunningSettings(
   originalSpec: Spec,
@@ -85,7 +85,7 @@ function withSetting(spec: Spec, name: string, value: string, save: string): Spe
   return { ...spec, extraConfig: [...extraConfigWithout(name), ...configLinesFor(name, value)] };
 }
 
-/** Older servers take only one group of these on a line. */
+/** Older servers take only one group of values per line of `save` or `client-output-buffer-limit`. */
 function configLinesFor(name: string, value: string): string[] {
   const groups = (pattern: RegExp): string[] => (value.match(pattern) ?? []).map((one) => `${name} ${one}`);
   // Lines of `save` add up.
@@ -115,7 +115,7 @@ export async function readRunningSpec(
   const nodes = topology.nodes.filter(({ answer }) => answer.kind === 'data');
   const [firstNode] = nodes;
   if (!topology.spec) return withoutRunningSettings(text('it was created elsewhere'));
-  // Its nodes may still have the settings for forming it.
+  // The nodes may still have the settings for forming the topology.
   if (topology.state !== 'complete') return withoutRunningSettings(text('it is not complete'));
   if (!firstNode) return withoutRunningSettings(text('no data node is responding'));
   // Operations change settings for a while.

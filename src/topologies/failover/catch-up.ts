@@ -10,7 +10,7 @@ import { positionFromInfo } from '../start-stop/master-data';
 
 /**
  * Waits until a replica has applied its master's replication stream up to an offset. Never throws.
- * @param waitMs how long to wait, in ms; a replica that does not respond within this time has not caught up
+ * @param waitMs how long to wait; a replica that does not respond within this time has not caught up
  * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
  */
 async function waitUntilCaughtUp(
@@ -39,7 +39,7 @@ async function waitUntilCaughtUp(
   return lastReason;
 }
 
-/** How long a replica may take to get close to its master while clients keep writing, in ms. */
+/** How long a replica may take to get close to its master while clients keep writing. */
 const NEARLY_SYNCED_TIMEOUT_MS = 8000;
 
 /**
@@ -70,10 +70,9 @@ export async function waitUntilNearlySynced(
   );
 }
 
-/** How often to try again when the replica did not catch up in time. */
 const MAX_PAUSE_ATTEMPTS = 5;
 
-/** How long clients can write between two attempts, in ms. */
+/** Clients can write during this delay between two attempts. */
 const PAUSE_RETRY_DELAY_MS = 250;
 
 /**

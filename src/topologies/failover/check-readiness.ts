@@ -34,7 +34,7 @@ import {
 import { describeUnqueriedRisks, unredirectedReplicaRemarks } from './unaccounted';
 
 interface FailoverRoles<Node = FailoverNode> {
-  /** Undefined if it is lost. */
+  /** Undefined if the master is lost. */
   readonly master?: Node;
   readonly to: Node;
   readonly others: readonly Node[];
@@ -43,18 +43,18 @@ interface FailoverRoles<Node = FailoverNode> {
 }
 
 export interface FailoverReadiness {
-  /** Of the new master, before the failover. */
+  /** The new master's memory before the failover. */
   readonly memory: ServerMemory;
   /** False if the new master may reject writes: the user has accepted that, or the old one was as full. */
   readonly isWritable: boolean;
-  /** Replicas that cannot follow it, which the user has accepted. */
+  /** Replicas that cannot follow the new master, which the user has accepted. */
   readonly strandedReplicas: readonly FailoverNode[];
   readonly remarks: readonly Text[];
 }
 
 /**
  * Checks that a replica can do the job of a master, and that the other nodes can follow it. Changes nothing.
- * @param predictReplica the replica as it will be by then, for a check ahead of time
+ * @param predictReplica returns the replica as it will be at the failover, for a check ahead of time
  * @throws Failure if a planned failover would break replication; LossRefused; Cancelled, and connection errors
  */
 export async function checkFailoverReadiness(
@@ -132,7 +132,10 @@ export async function checkFailoverReadiness(
   };
 }
 
-/** {@link checkFailoverReadiness} for the nodes of a plan that does not run yet. @throws LossRefused, Failure, Cancelled */
+/**
+ * {@link checkFailoverReadiness} for the nodes of a plan that does not run yet.
+ * @throws LossRefused, Failure, Cancelled
+ */
 export async function checkFailover(
   task: Task,
   { master, to, others }: FailoverRoles<NodeRef>,
@@ -224,8 +227,8 @@ export async function readConsequences(
 }
 
 /**
- * The loss if a replica takes over that has rejected commands of its master, as one of another version does. A full
- * synchronization since may have made up for them, so their data decides.
+ * Describes the loss if the new master has rejected commands of its old master, as a replica of another version does. A
+ * later full synchronization may have made up for them, so the data of both is compared.
  * @throws Failure, Cancelled, and connection errors
  */
 async function describeSkippedWrites(task: Task, master: FailoverNode, to: FailoverNode): Promise<Text[]> {

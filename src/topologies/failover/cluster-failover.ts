@@ -26,7 +26,7 @@ import { type FailoverContext, SETTLE_WAIT_OPTIONS, type StepLog, type SwitchRes
  * Waits until cluster nodes that are about to change roles have no ping under way. A link to a node that has just
  * restarted counts as connected while TCP is still retrying, and the ping that waits in it names the sender's old role.
  * If that arrives after the failover, the receiver makes the two each other's replica and hangs (seen on Redis 8.0.2;
- * see `mastersTakeOver`).
+ * see `mastersStartAsReplicas`).
  * @param receivers the nodes that can be expected to answer
  * @throws Cancelled
  */
@@ -82,7 +82,7 @@ export async function failOverCluster(
   for (const line of evidence) log.warn(line);
   await waitUntilNearlySynced(master, to, CATCH_UP_TIMEOUT_MS, signal);
   throwIfCancelled(signal);
-  // The servers' own pause leaves no moment for a check, so ours begins before it.
+  // The pause of CLUSTER FAILOVER leaves no moment for a check, so we pause writes ourselves before it.
   const pause = vet && (await pauseUntilSynced(master, to, 'pause', PAUSED_CATCH_UP_TIMEOUT_MS, signal, log));
   let heldMs: number;
   try {
@@ -148,12 +148,12 @@ async function sendClusterFailover(
   });
 }
 
-/** An election takes two rounds of messages, and votes may be delayed. In ms. */
+/** An election takes two rounds of messages, and votes may be delayed. */
 const ELECTION_TIMEOUT_MS = 15_000;
 
 /**
- * Promotes the replica of a master that is gone. If it was elected a moment ago, it wins with its old epoch (see
- * until-electable.ts), and the lost master would get its slots back. So it takes a new one then.
+ * Promotes the replica of a master that is gone. If the replica was elected a moment ago, it wins with its old epoch
+ * (see until-electable.ts), and the lost master would get its slots back. In that case, the replica bumps its epoch.
  * @throws Failure, and connection errors
  */
 export async function electReplica(
@@ -226,7 +226,7 @@ async function verifyClusterAgrees(
     : checks;
 }
 
-/** How long nodes are left to learn of new roles by themselves, in ms. */
+/** How long nodes are left to learn of new roles by themselves. */
 const GOSSIP_TIMEOUT_MS = 5000;
 
 /**

@@ -65,14 +65,14 @@ export function stepLines(steps: readonly FailoverStep[]): Text[] {
   });
 }
 
-/** For a master that responds and can hand over. */
+/** The plan for a master that responds and can hand over. */
 export interface SwitchPlan {
   readonly kind: 'failover';
   readonly method: FailoverMethod;
   readonly pauseMethod: PauseMethod;
   readonly master: NodeRef;
   readonly to: NodeRef;
-  /** Its other responding replicas. */
+  /** The master's other responding replicas. */
   readonly others: readonly NodeRef[];
   readonly sentinels: readonly NodeRef[];
   /** Nodes of the shard, and sentinels, that do not respond. They are left out. */
@@ -116,7 +116,7 @@ export interface FailoverCandidate {
   readonly node: NodeSnapshot;
   /** Bytes behind its master as the master sees it (acknowledged once a second); undefined if unknown. */
   readonly lagBytes: number | undefined;
-  /** Why it cannot take over; undefined if it can. */
+  /** Why the replica cannot take over; undefined if it can. */
   readonly unfitReason: Text | undefined;
 }
 
@@ -135,8 +135,8 @@ export const nodeByRef = (snapshot: TopologySnapshot, ref: NodeRef): NodeSnapsho
 export type RedisCommand = readonly string[];
 
 /**
- * The server releases writes by itself after this time, even if this process is gone. Much longer than a switch takes.
- * ms
+ * The server resumes writes by itself after this time, even if this process is gone. It is much longer than a switch
+ * takes.
  */
 export const WRITE_PAUSE_DURATION_MS = 2000;
 
@@ -146,7 +146,7 @@ export const REFUSE_WRITES_SETTINGS = {
   'min-replicas-to-write': '1000',
 } as const;
 
-/** Holds writes on a master. @param durationMs after which a pause expires by itself */
+/** The commands that pause writes on a master. @param durationMs the time after which a pause expires by itself */
 export function pauseCommands(method: PauseMethod, durationMs = WRITE_PAUSE_DURATION_MS): RedisCommand[] {
   if (method === 'pause') return [['CLIENT', 'PAUSE', String(durationMs), 'WRITE']];
   return method === 'refuse'

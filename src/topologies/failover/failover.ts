@@ -53,7 +53,7 @@ export const promoteReplica = (
   );
 
 /**
- * Interleaves our steps in the timeline with the events that the nodes report; the outcome becomes the entry's
+ * Interleaves our steps in the activity with the events that the nodes report; the outcome becomes the entry's
  * headline.
  */
 function runWithActivity(
@@ -138,7 +138,7 @@ export interface FailoverProposal extends Proposal<FailoverOutcome> {
   readonly replicaToPromote?: string;
 }
 
-/** What a front end asks for. The options of the operation pass through as they are. */
+/** A front end's request for a failover. The options of the operation pass through as they are. */
 export interface FailoverRequest extends FailoverOptions {
   /** The replica to promote or the master to fail over; needed if there are several masters. */
   readonly node?: string | undefined;

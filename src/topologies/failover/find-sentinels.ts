@@ -10,7 +10,10 @@ import { assertUnlocked, type SentinelClient, sentinelClients, uninformedSentine
 
 interface ConnectedSentinels {
   readonly clients: readonly SentinelClient[];
-  /** Whether anybody listens where sentinels meet. That also shows those that may not name their connections. */
+  /**
+   * Whether the sentinels' hello channel has subscribers. That also reveals sentinels that may not name their
+   * connections.
+   */
   readonly hasHelloSubscribers: boolean;
 }
 

@@ -13,9 +13,10 @@ import type { WriteBlocks } from '../nodes/write-blocks';
 import { ShardReader } from '../start-stop/newest-copy/shard-reader';
 
 /**
- * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of it.
- * @param blocks gets those that take writes, and must be kept until their data has been replaced
- * @returns a remark about each of those
+ * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of
+ * it.
+ * @param blocks receives the nodes that accept writes, and must be kept until their data has been replaced
+ * @returns a remark about each node that needed a backup
  * @throws LossRefused, Failure, Cancelled
  */
 export async function backUpOverwrittenNodes(
@@ -75,7 +76,10 @@ async function findDifferingNodes(
   return { differing, hasLosses: losses.length > 0 };
 }
 
-/** None if the other node has all of its keys. Whether its further keys were deleted here, only the backup can show. */
+/**
+ * Describes the keys that `node` would lose; empty if `source` has them all. Only the backup can show whether the
+ * further keys of `source` were deleted on `node`.
+ */
 async function describeKeyLoss(
   { monitor, operation }: Task,
   node: NodeSnapshot,

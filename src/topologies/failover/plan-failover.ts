@@ -250,7 +250,7 @@ function isElectionFutile(view: SentinelView, snapshot: TopologySnapshot): boole
   return view.replicas.length === 0 && monitored !== undefined && observedRole(monitored) === 'replica';
 }
 
-/** What prevents the sentinels from agreeing on a new master. */
+/** Describes what prevents the sentinels from agreeing on a new master, if anything does. */
 function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
   const views = allSentinelViews(snapshot);
   const locked = sentinelNodes(snapshot).filter(refusesOurPassword);

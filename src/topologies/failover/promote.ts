@@ -83,12 +83,12 @@ export async function runPromotion(
   const promotion = {
     ...replanPromotion(topology, nodeId, method),
     ...(isCompared && { overwrites: [] }),
-    // The caller makes it a replica before anybody can reach it.
+    // The caller makes the old master a replica before anybody can reach it.
     ...(isForStart && { fenced: undefined }),
   };
   try {
     const outcome = await executePromotion(task, promotion, isForStart);
-    // Whoever promotes a replica has been told what it lacks.
+    // The user has been told what the promoted replica lacks.
     const replacedIds = promotion.absent.map(({ id }) => id);
     // Without a file that names its successor, only this record makes a master that we have just killed start as a replica.
     const isKilledUnreconfigured =
@@ -177,7 +177,8 @@ async function executePromotion(
     throw wrapServerError(what, error);
   }
   const unreconfigured = await reconfiguration?.bringBack();
-  // They may have writes that the new master lacks, so they are left to a repair, which compares them first.
+  // Nodes that are still loading may have writes that the new master lacks, so they are left to a repair, which
+  // compares them first.
   steps.remarks.push(...stillLoadingRemarks(topology, unreconfigured ?? []));
   const node = nodeByRef(topology, promotion.to);
   const oldMaster = node && masterOf(node, topology);

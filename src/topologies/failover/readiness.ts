@@ -17,7 +17,7 @@ import type { NodeRef } from '../../core/model/node-ref';
 import { parseServerFacts } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
 
-/** What a data node reports right before a failover. */
+/** The settings and INFO fields that a data node reports right before a failover. */
 export interface FailoverParticipant extends ServerSettings {
   readonly name: string;
   readonly info: ReadonlyMap<string, string>;
@@ -116,8 +116,8 @@ function loginProblem(follower: FailoverParticipant, to: FailoverParticipant): T
 }
 
 /**
- * What a replica would evict or reject as master, because its limit is tighter than its master's. The replica of a full
- * master is always a little beyond their common limit, and that is no loss that the failover causes.
+ * Describes what a replica would evict or reject as master, because its limit is tighter than its master's. The replica
+ * of a full master is always a little beyond their common limit, and that is no loss that the failover causes.
  * @param master undefined if it is lost; its limit then shows only in how much the replica holds
  */
 export function describeFailoverMemoryLoss(
@@ -170,7 +170,10 @@ export function describeWriteRejections(
 
 const isCredential = (rule: string): boolean => rule === 'on' || rule === 'nopass' || rule.startsWith('#');
 
-/** Whether rules allow at least as much as others. Compares words, so it does not know what a category contains. */
+/**
+ * Whether the offered ACL rules allow at least as much as the needed ones. It compares words, so it does not know what
+ * a category contains.
+ */
 function rulesCover(offered: readonly string[], needed: readonly string[]): boolean {
   const wildcardByPrefix: Readonly<Record<string, string>> = {
     '+': '+@all',
@@ -186,7 +189,7 @@ function rulesCover(offered: readonly string[], needed: readonly string[]): bool
   return needed.every(isGranted) && denials.every((rule) => needed.includes(rule));
 }
 
-/** The clients of the master that could no longer work after the failover. */
+/** Describes the clients of the master that could no longer work after the failover. */
 export function describeAccessLosses(master: FailoverParticipant, to: FailoverParticipant): Text[] {
   const differing = differingUsers(master, to);
   const isCovered = (key: string): boolean =>

@@ -16,7 +16,7 @@ import { type StepLog, wasLoadingRemark } from './switch-roles';
 interface RejoinResult {
   /** Nodes that could not be reconfigured: paused, unreachable, or without a writable configuration file. */
   readonly unreconfigured: readonly NodeRef[];
-  /** Restores the configuration of the others. @throws Failure */
+  /** Restores the configuration of the nodes that were reconfigured. @throws Failure */
   undo(): Promise<void>;
 }
 
@@ -65,7 +65,10 @@ export const stillLoadingRemarks = ({ nodes }: TopologySnapshot, absent: readonl
     .filter((node) => isLoadingData(node) && absent.some(({ id }) => id === node.id))
     .map(({ name }) => wasLoadingRemark(name));
 
-/** A file that others use would make them replicas too, and one that the command overrides has no effect. */
+/**
+ * Rewriting a file that other nodes share would make them replicas too, and a file that the command line overrides has
+ * no effect.
+ */
 async function mayRewriteConfig(
   monitor: NodeControl,
   topology: TopologySnapshot,

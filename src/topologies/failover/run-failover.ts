@@ -29,10 +29,10 @@ import { waitUntilElectable } from './until-electable';
  * replica follows, and every sentinel and node agrees. Until the replica is promoted, cancellation and failures leave
  * the topology unchanged and accepting writes; after that, the failover runs to completion.
  * @param nodeId the replica to promote, or a master to replace by its most up-to-date replica; undefined where there is
- *   only one master
+ * only one master
  * @param confirmedPlan the plan that the user has seen, if any
- * @throws Failure if another master or replica than in the confirmed plan would change its role, or naming the node that
- *   did not respond as expected; Cancelled
+ * @throws Failure if another master or replica than in the confirmed plan would change its role, or naming the node
+ * that did not respond as expected; Cancelled
  */
 export async function runFailover(
   monitor: NodeControl,
@@ -64,7 +64,7 @@ export async function runFailover(
   }
 }
 
-/** Executes a failover plan. @throws Failure, Cancelled */
+/** @throws Failure, Cancelled */
 export async function executeFailover(
   task: Task,
   plan: SwitchPlan,

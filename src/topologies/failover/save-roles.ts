@@ -9,7 +9,7 @@ import { REWRITE_COMMAND } from './failover-plan';
 /** Makes roles survive a restart. @returns remarks about the nodes where that was not possible */
 export type SaveRoles = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;
 
-/** Reads what saving takes before any role changes. @throws Failure */
+/** Reads everything that is needed to save the roles, before any role changes. @throws Failure */
 export async function prepareSavingRoles({ monitor, topology }: Task): Promise<SaveRoles> {
   if (topology.origin !== 'discovered' || topology.shape === 'cluster')
     return (master, replicas) => saveConfigurations([master, ...replicas], monitor.log);

@@ -66,7 +66,7 @@ export async function requestEpoch({ sentinels, name }: SentinelGroup): Promise<
   );
 }
 
-/** @param masterFields its reply to SENTINEL MASTER: a sentinel only votes about the address that it monitors */
+/** @param masterFields the sentinel's reply to SENTINEL MASTER: it only votes about the address that it monitors */
 async function requestVote(
   sentinel: FailoverNode,
   leader: string,
@@ -82,10 +82,7 @@ async function requestVote(
     : `${String(votedLeader)} in epoch ${String(votedEpoch)}`;
 }
 
-/**
- * How long writers wait for a sentinel to accept the message, in ms. A late sentinel learns it from the others within 2
- * s.
- */
+/** How long writers wait for a sentinel to accept the message. A late sentinel learns it from the others within 2 s. */
 const HELLO_TIMEOUT_MS = 250;
 
 type HelloSenders = ReadonlyMap<FailoverNode, HelloSender>;

@@ -34,7 +34,10 @@ interface SentinelDeployment extends SentinelGroup {
   readonly loneSentinels: ReadonlyMap<FailoverNode, readonly string[][]>;
 }
 
-/** Reads what informing the sentinels takes, so that writers do not wait for that. @throws Failure, and connection errors */
+/**
+ * Reads everything that is needed to inform the sentinels, so that writers do not wait for that.
+ * @throws Failure, and connection errors
+ */
 export async function readSentinelDeployment(
   task: Task,
   sentinels: readonly FailoverNode[],
@@ -103,7 +106,7 @@ export async function failOverSentinel(
   return { ...switched, checks: [...roleChecks, sentinelCheck] };
 }
 
-/** Sentinels ping every second, and exchange hello messages every two. In ms. */
+/** Sentinels ping every second, and exchange hello messages every two. */
 const SENTINEL_UPDATE_TIMEOUT_MS = 5000;
 
 /** Sentinels that cannot reach the new master, or log in to it, would replace it at once. @throws Failure, Cancelled */
@@ -203,7 +206,7 @@ export async function redirectSentinels(
   return verifySentinelsReport(master, deployment);
 }
 
-/** How long writers wait for a lone sentinel to accept the new master, in ms. */
+/** How long writers wait for a lone sentinel to accept the new master. */
 const LONE_SENTINEL_TIMEOUT_MS = 300;
 
 /**

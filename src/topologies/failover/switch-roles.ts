@@ -31,7 +31,7 @@ import type { SaveRoles } from './save-roles';
 
 /**
  * The switch does not start with less of the write pause left than this, because demotion and promotion must both fit
- * in. In ms.
+ * in.
  */
 const MIN_REMAINING_PAUSE_MS = 900;
 
@@ -67,10 +67,10 @@ export type SwitchResult = Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'check
  * inform the sentinels, disconnect the old master's clients, and save the new roles. Between demotion and promotion no
  * node accepts writes, so this process may stall at any point without a write being lost. Until the replica is master
  * every step is reversible and is undone on failure; after that there is no way back.
- * @param catchUpTimeoutMs how long writes may be paused for the replica to catch up, in ms
- * @param prepareSentinels prepares informing the sentinels; called when only an unresponsive server can still stop the switch.
- *   The function it returns informs them and does not throw; it is awaited before clients are disconnected to look for
- *   the new master
+ * @param catchUpTimeoutMs how long writes may be paused for the replica to catch up
+ * @param prepareSentinels prepares informing the sentinels; called when only an unresponsive server can still stop the
+ * switch. The function it returns informs them and does not throw; it is awaited before clients are disconnected to
+ * look for the new master
  * @returns how long writes were paused, in ms; no byte is lost, or the switch was undone
  * @throws Failure, Cancelled, and connection errors before the promotion
  */
@@ -134,18 +134,18 @@ function assertPauseTimeLeft(pause: WritePause, master: FailoverNode): void {
   });
 }
 
-/** After this time without a confirmation, the replica is asked for its role. In ms. */
+/** After this time without a confirmation, the replica is asked for its role. */
 const PROMOTE_TIMEOUT_MS = 300;
 
 const QUERY_TIMEOUT_MS = 400;
 
-/** After the promotion there is no way back, so commands to the other nodes are repeated for this long. In ms. */
+/** After the promotion there is no way back, so commands to the other nodes are repeated for this long. */
 const RETRY_TIMEOUT_MS = 10_000;
 
-/** No node accepts writes until the old master is master again, so this is retried for longer. In ms. */
+/** No node accepts writes until the old master is master again, so this is retried for longer. */
 const UNDO_DEMOTION_TIMEOUT_MS = 30_000;
 
-/** How long a replica that may still become a second master is waited for, in ms. Clients can write meanwhile. */
+/** How long to wait for a replica that may still become a second master. Clients can write meanwhile. */
 const FROZEN_REPLICA_TIMEOUT_MS = 30_000;
 
 /**
@@ -176,10 +176,10 @@ export async function makeMaster(replica: FailoverNode): Promise<void> {
   }
 }
 
-/** A master that has not confirmed its demotion within this time is made master again. In ms. */
+/** A master that has not confirmed its demotion within this time is made master again. */
 const DEMOTE_TIMEOUT_MS = 500;
 
-/** The replica's missing bytes may still be in transit when its master disconnects from it. In ms. */
+/** The replica's missing bytes may still be in transit when its master disconnects from it. */
 const IN_TRANSIT_TIMEOUT_MS = 100;
 
 /**
@@ -250,7 +250,7 @@ const undoDemotion = (master: FailoverNode, to: FailoverNode) =>
     UNDO_DEMOTION_TIMEOUT_MS,
   );
 
-/** Makes a replica follow the master. @param timeoutMs how long to repeat it @throws LockLost, Failure */
+/** Makes a replica follow the master. @param timeoutMs how long to repeat the command @throws LockLost, Failure */
 export function redirectReplica(
   replica: FailoverNode,
   master: FailoverNode,
@@ -312,8 +312,8 @@ export class NotFollowing extends Failure {
 }
 
 /**
- * The heartbeat that a master adds to its replication stream every 10 s: `*1\r\n$4\r\nPING\r\n`. Every write is longer.
- * Bytes.
+ * The size of the heartbeat that a master adds to its replication stream every 10 s, a RESP array with only PING. Every
+ * write is longer.
  */
 const REPLICATION_PING_BYTES = 14;
 
@@ -358,7 +358,7 @@ export async function verifyRoles(
 
 /** Reports each step as it happens and logs it with its time. */
 export class StepLog {
-  /** What the outcome has to mention. */
+  /** The remarks for the outcome. */
   readonly remarks: Text[] = [];
   readonly #startedAt = performance.now();
 

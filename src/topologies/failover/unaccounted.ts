@@ -16,7 +16,7 @@ import {
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 
-/** Stops an operation that depends on what these nodes would say. @throws Failure if one of them is locked */
+/** Stops an operation that needs replies from these nodes. @throws Failure if one of them is locked */
 export function assertUnlocked(nodes: readonly NodeSnapshot[]): void {
   const names = nodes.filter(refusesOurPassword).map(({ name }) => name);
   if (names.length > 0)
@@ -30,7 +30,8 @@ export function assertUnlocked(nodes: readonly NodeSnapshot[]): void {
 }
 
 /**
- * What a promotion risks because of nodes that run but cannot be asked: one may still be master, or have newer data.
+ * Describes what a promotion risks because of nodes that run but cannot be queried: one may still be master, or have
+ * newer data.
  * @throws Failure if a password is all that is missing
  */
 export function describeUnqueriedRisks(snapshot: TopologySnapshot, replicaId: string): Text[] {

@@ -14,7 +14,7 @@ import { failWith, isServerRequestError, type Task } from '../nodes/node-handle'
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_TAIL_LINES = 1000;
 
-/** The activity gives up on a failover of which it hears nothing for a minute. In ms. */
+/** The activity gives up on a failover that reports no step for a minute. */
 const PROGRESS_INTERVAL_MS = 25_000;
 
 const DEFAULT_NODE_TIMEOUT_MS = 15_000;
@@ -92,7 +92,8 @@ async function readElections({ monitor, operation }: Task, node: NodeSnapshot): 
   const hasRequestedVotes = /auth-req_sent:[1-9]/.test(String(clusterInfo));
   // A replica that logs elections also logs whom it follows after them.
   if (!hasRequestedVotes || CONNECTING_TO_MASTER_PATTERN.test(log)) return loggedElections;
-  // It logs elsewhere or too little. Its election is at least as old as the link to the master that it got afterwards.
+  // The replica logs elsewhere or too little. Its election is at least as old as the link to the master that it got
+  // afterwards.
   const ageMs = Number(/ age=(\d+)/.exec(String(masterClient))?.[1] ?? 0) * 1000;
   return [...loggedElections, { ageMs, master: undefined, requestAgeMs: ageMs, isBeforeRestart: false }];
 }
@@ -107,11 +108,11 @@ async function readElections({ monitor, operation }: Task, node: NodeSnapshot): 
 
 /** An election in which a replica stood, or was about to. */
 export interface ClusterElection {
-  /** Since the time for which it was scheduled; negative if that is yet to come. */
+  /** The time since the election was due; negative if it is not due yet. */
   readonly ageMs: number;
   /** The master that it was to replace, as `host:port`, if that is known. */
   readonly master: string | undefined;
-  /** How long ago it asked for votes, if it did. */
+  /** How long ago the replica asked for votes, if it did. */
   readonly requestAgeMs?: number;
   readonly isWon?: true;
   /** A restart ends a replica's own timer, but not those of the voters. */
@@ -160,10 +161,10 @@ const hasCandidateTimer = (server: ServerFacts): boolean => !isValkeySince(serve
 /** Valkey 8.1 always votes in a manual failover. */
 const hasVoterTimer = (server: ServerFacts): boolean => !isValkeySince(server, 8, 1);
 
-/** Votes are cast a moment after they were requested. In ms. */
+/** Votes are cast a moment after they were requested. */
 const VOTE_TOLERANCE_MS = 300;
 
-/** The time that a failover may need from the end of its wait to the election. In ms. */
+/** The time that a failover may need from the end of its wait to the election. */
 const PREPARATION_DURATION_MS = 2000;
 
 interface ElectionHistory {
@@ -193,8 +194,8 @@ export function electionWaitMs({
     ...voteAgesMs.map((ageMs) => 2 * nodeTimeoutMs + VOTE_TOLERANCE_MS - ageMs),
   );
   if (!candidateElection) return voterWaitMs;
-  // A replica that another one was ahead of has not used its election, and still can.
-  // The server itself waits until that is due, which only matters if a master pauses writes meanwhile.
+  // A replica that was ranked behind another has not used its election, and still can. The server itself waits until
+  // the election is due, which only matters if a master pauses writes meanwhile.
   if (candidateElection.requestAgeMs === undefined && isOpenAfter(voterWaitMs))
     return isForced ? voterWaitMs : Math.max(voterWaitMs, -candidateElection.ageMs);
   return Math.max(voterWaitMs, 2 * timeoutMs + VOTE_TOLERANCE_MS - candidateElection.ageMs);

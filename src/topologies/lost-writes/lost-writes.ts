@@ -21,7 +21,7 @@ import { readUnreplicatedWrites } from './read-own-writes';
 import { type ReplacedMaster, replacedMasters } from './replaced-masters';
 
 export interface LostWritesReport {
-  /** The name of the master that acknowledged them. */
+  /** The name of the master that acknowledged the writes. */
   readonly node: string;
   readonly what: Text;
   /** The cause, the setting that limits such a loss, and why there is no list if there is none. */
@@ -33,7 +33,9 @@ export interface LostWritesReport {
 }
 
 export interface CurrentLosses {
-  /** The losses that have not been dismissed, oldest first. If there is nothing else to show, the last one that has. */
+  /**
+   * The losses that have not been dismissed, oldest first. If there is nothing else to show, the last dismissed loss.
+   */
   readonly lost: readonly (readonly [ActivityEntry, LostWritesReport])[];
   readonly atStake: readonly LostWritesReport[];
 }

@@ -39,10 +39,10 @@ interface RelatedNode {
 }
 
 /**
- * Reads from a master's replication backlog which of its writes each other node lacks. That starts no synchronization, and
- * no sentinel learns of a new replica.
- * @param options `isPaused` if the caller has paused its writes
- * @returns undefined if it is no responding master, or does not let us read, which is logged
+ * Reads from a master's replication backlog which of its writes each other node lacks. That starts no synchronization,
+ * and no sentinel learns of a new replica.
+ * @param options `isPaused` if the caller has paused the master's writes
+ * @returns undefined if the node is not a responding master, or refuses the read, which is logged
  * @throws Failure, Cancelled
  */
 export async function readUnreplicatedWrites(
@@ -125,7 +125,7 @@ async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]
   throw new NoReply('it replies too slowly');
 }
 
-/** INFO tells only of each master's last promotion. The logs are read if that does not lead to another master. */
+/** INFO reports only each master's last promotion. The logs are read if that does not lead to another master. */
 async function findForks(task: Task, master: NodeSnapshot): Promise<StreamFork[]> {
   const { monitor, topology } = task;
   const forks = forksInReplies(topology);
@@ -135,7 +135,7 @@ async function findForks(task: Task, master: NodeSnapshot): Promise<StreamFork[]
   return knownForks(topology, await readReplicationLogs(monitor, topology));
 }
 
-/** The one that lacks most comes first. */
+/** The nodes that share history with the master. The node that lacks the most comes first. */
 function findRelatedNodes(
   { topology }: Task,
   master: NodeSnapshot,

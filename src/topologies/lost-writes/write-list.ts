@@ -30,7 +30,7 @@ export class WriteList {
   /**
    * @param hasExpiredKeys whether the server has ever expired a key
    * @param now the server's time, in ms since 1970
-   * @param database the one that the stream is in until its first SELECT
+   * @param database the database that the stream is in until its first SELECT
    */
   constructor(
     private readonly positions: KeyPositionTable,

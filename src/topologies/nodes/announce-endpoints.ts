@@ -10,7 +10,7 @@ import { ServerError } from '../../core/redis/reply';
 import { type NodeHandle, nodeHandles } from './node-handle';
 import { NotYet, waitUntil } from './wait';
 
-/** Nodes spread their host name with their pings, and each node is pinged at least twice per node timeout. In ms. */
+/** Nodes spread their host name with their pings, and each node is pinged at least twice per node timeout. */
 const GOSSIP_TIMEOUT_MS = 30_000;
 
 /**

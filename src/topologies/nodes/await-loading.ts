@@ -9,10 +9,9 @@ import { waitForSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { NotYet, waitUntil } from './wait';
 
-/** ms */
 const LOADING_TIMEOUT_MS = 1_800_000;
 
-/** A replica that has loaded its own files still has to connect, and its master may delay a synchronization. ms */
+/** A replica that has loaded its own files still has to connect, and its master may delay a synchronization. */
 const LINK_GRACE_MS = 10_000;
 
 const ACTIONS_NEEDING_ALL_NODES: readonly TopologyAction[] = [
@@ -28,7 +27,7 @@ const ACTIONS_NEEDING_ALL_NODES: readonly TopologyAction[] = [
 
 const ACTIONS_NEEDING_MASTERS: readonly TopologyAction[] = ['backUp', 'sendTraffic'];
 
-/** The nodes that are loading their data, and that an activity should wait for. */
+/** The nodes that are loading their data, and that an action should wait for. */
 export function loadingNodesFor(topology: TopologySnapshot, action: TopologyAction): NodeSnapshot[] {
   // Clients are waiting for the promotion.
   if (action === 'failOver' && hasLostMaster(topology)) return [];

@@ -13,14 +13,15 @@ import { cancelableDelay } from '../../core/wait';
 import { isServerRequestError } from './node-handle';
 import { NotYet, settleAll, waitUntil, waitWithProgress } from './wait';
 
-/** Nodes usually exchange pings within a few seconds. ms */
+/** Nodes usually exchange pings within a few seconds. */
 const GOSSIP_TIMEOUT_MS = 15_000;
 
 /**
- * Tells the time series module of each node who the masters are now. Before Redis 8.10, it would otherwise answer queries
- * such as TS.MRANGE from one shard, or ask former masters. Only clusters that Topology Lab created are changed. A node that
- * fails is logged, which leaves the outcome of the operation before as it is.
- * @param startOperation the operation, if it has started nodes: those that are still loading their data are then waited for
+ * Tells the time series module of each node who the masters are now. Before Redis 8.10, it would otherwise answer
+ * queries such as TS.MRANGE from one shard, or ask former masters. Only clusters that Topology Lab created are changed.
+ * A failure on a node is only logged, so it does not change the outcome of the preceding operation.
+ * @param startOperation the operation, if it has started nodes: those that are still loading their data are then waited
+ * for
  * @throws Cancelled during that wait
  */
 export async function refreshTimeSeries(
@@ -30,7 +31,7 @@ export async function refreshTimeSeries(
 ): Promise<void> {
   const topology = monitor.store.get(topologyId);
   if (topology?.shape !== 'cluster' || topology.origin !== 'created') return;
-  // Their last answers say nothing here: a node that has just started has not been polled yet.
+  // The nodes' last answers are no guide here: a node that has just started has not been polled yet.
   const runningNodes = topology.nodes.filter((node) => node.container?.state === 'running');
   await settleAll(
     runningNodes.map(async ({ id, name }) => {
@@ -55,7 +56,7 @@ export async function refreshTimeSeries(
   );
 }
 
-/** The same for one node. @throws Failure, NoRoute, NoReply, ServerError */
+/** {@link refreshTimeSeries} for one node. @throws Failure, NoRoute, NoReply, ServerError */
 export async function refreshTimeSeriesOn(connection: NodeConnection): Promise<void> {
   // Unlike MODULE LIST, this is answered while the server is loading.
   const modules = String(await connection.run(['INFO', 'modules']));
@@ -82,7 +83,10 @@ export async function refreshTimeSeriesOn(connection: NodeConnection): Promise<v
 /** From this version on, the search module asks all masters. */
 const CLUSTER_SEARCH_VERSION = 80_000;
 
-/** Before this release candidate of 8.4, it reads CLUSTER SLOTS, and takes each range for a shard (src/coord/rmr/redis_cluster.c). */
+/**
+ * Before this release candidate of 8.4, the search module reads CLUSTER SLOTS, and takes each range for a shard
+ * (src/coord/rmr/redis_cluster.c).
+ */
 const SHARD_AWARE_SEARCH_VERSION = 80_390;
 
 interface MasterSearchState {

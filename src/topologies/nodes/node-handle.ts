@@ -18,18 +18,18 @@ import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, type ServerTarget } from '../../core/redis/dial';
 import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
 
-/** What an operation hands to its steps. */
+/** The context that an operation passes to its steps. */
 export interface Work<Monitor = NodeControl> {
   readonly monitor: Monitor;
   readonly operation: OperationContext;
 }
 
-/** An operation at work on one topology. Steps that need more than the snapshot has ask the nodes again. */
+/** The context of an operation on one topology. Steps that need more than the snapshot has query the nodes again. */
 export interface Task<Monitor = NodeControl> extends Work<Monitor> {
   readonly topology: TopologySnapshot;
 }
 
-/** A node as it replied a moment ago. */
+/** A node and its topology, from a recent snapshot. */
 export interface NodeInTopology {
   readonly node: NodeSnapshot;
   readonly topology: TopologySnapshot;
@@ -57,7 +57,7 @@ export interface NodeHandle {
   readonly postMortem: () => Promise<string | undefined>;
 }
 
-/** Whether `place` (`host:port`) refers to this node. */
+/** Whether `host:port` refers to this node. */
 export const isHandleAt = ({ address, port, alsoAt }: NodeHandle, hostAndPort: string): boolean =>
   hostAndPort === `${address}:${port}` || (alsoAt?.includes(hostAndPort) ?? false);
 
@@ -110,7 +110,7 @@ export const failWith =
     throw wrapServerError(what, error);
   };
 
-/** For any error of a step that can be repeated. */
+/** Wraps any error of a step that can be repeated. */
 export const retryableFailure = (what: Text, cause: unknown): Failure =>
   new Failure(what, { ...causedBy(cause), remedies: ['retry', 'showLog'] });
 
@@ -143,7 +143,7 @@ export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
   );
 }
 
-/** The same, from the replies to CLUSTER NODES and CLUSTER INFO. @throws ServerError, Failure */
+/** A node's view of the cluster, from its replies to CLUSTER NODES and CLUSTER INFO. @throws ServerError, Failure */
 export function parseClusterViewReplies(
   { name }: NodeHandle,
   replies: readonly (RedisReply | ServerError)[],
@@ -239,7 +239,7 @@ export async function remainingNodes(
   return handles.map((m) => ({ ...m, role: roles.get(m.containerId) ?? m.role }));
 }
 
-/** @throws Failure unless exactly one of them is master */
+/** @throws Failure unless exactly one of the nodes is master */
 export function singleMaster(nodes: readonly NodeHandle[]): NodeHandle {
   const [master, ...otherMasters] = nodes.filter((m) => m.role === 'master');
   if (!master || otherMasters.length > 0)
@@ -257,7 +257,7 @@ export interface Remark {
   /** Id of the node that was acted on. */
   readonly node: string;
   readonly what: Text;
-  /** It says what became of data that the node may have had alone. */
+  /** Whether the remark says what became of data that only this node may have had. */
   readonly isAboutData?: true;
 }
 

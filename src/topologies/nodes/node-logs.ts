@@ -51,7 +51,10 @@ export async function followNodeLogs(
   );
 }
 
-/** Reads the nodes' logins, which nothing has needed yet if they are stopped. A log is also shown if that fails. */
+/**
+ * Reads the nodes' logins, which may not have been needed yet if the nodes are stopped. A failure is only logged, so
+ * that the log is still shown.
+ */
 export async function loadPasswordsForMasking(
   monitor: ServerAccess,
   nodes: readonly NodeSnapshot[],

@@ -22,7 +22,7 @@ export async function readInfo(
   return parseInfo(String(await (await monitor.connectionTo(id)).run(['INFO', section])));
 }
 
-/** Whether a node proves to have everything up to a position. One that does not respond proves nothing. */
+/** Whether a node has everything up to a position. It is false for a node that does not respond. */
 export async function hasReachedPosition(
   monitor: ServerAccess,
   node: NodeSnapshot,
@@ -49,7 +49,7 @@ export async function readMemory(connection: NodeConnection): Promise<ServerMemo
   return parseServerMemory(parseInfo(String(await connection.run(['INFO'], timeLimits.slowReply))));
 }
 
-/** A cache that clients keep filling never stops evicting. In ms. */
+/** A cache that clients keep filling never stops evicting. */
 const EVICTION_TIMEOUT_MS = 5000;
 
 /**

@@ -15,7 +15,7 @@ import {
 import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
 import type { FailoverNode } from './node-handle';
 
-/** Resuming writes must not fail, so it is tried this often, at this interval. */
+/** Resuming writes must not fail, so it is retried. */
 const MAX_RESUME_ATTEMPTS = 20;
 
 const RESUME_RETRY_DELAY_MS = 100;
@@ -53,7 +53,7 @@ export function pauseStrategyFor(monitor: NodeControl, nodeId: string, method: P
 
 /**
  * Pauses writes on a master.
- * @param durationMs when the pause expires by itself
+ * @param durationMs the time after which the pause expires by itself
  * @throws NoRoute, NoReply, ServerError; writes are then not paused, or the pause expires by itself
  */
 export async function pauseWrites(

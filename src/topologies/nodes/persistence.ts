@@ -9,17 +9,17 @@ import { timeLimits } from '../../core/time-limits';
 import { failsToAppend } from '../start-stop/master-data';
 import type { NodeInTopology } from './node-handle';
 
-/** What a server writes to disk while it runs. */
+/** The files that a server writes to disk while it runs. */
 interface ActivePersistence {
   readonly appendOnlyFile: boolean;
-  /** It saves a snapshot when it is stopped, too. */
+  /** Such a server also saves a snapshot when it is stopped. */
   readonly snapshots: boolean;
 }
 
 /**
- * What a data node will have when it starts again: `aof`, every write, even after a kill; `rdb`, every write only after
- * a clean stop; `none`, possibly nothing. The server and its configuration decide. What it was created with may have
- * changed since, so that only counts where they do not tell, and without it the answer is `none`.
+ * The data that a node will have when it starts again: `aof`, every write, even after a kill; `rdb`, every write only
+ * after a clean stop; `none`, possibly nothing. The server and its configuration decide. The spec may be outdated, so
+ * it only counts where they do not tell, and without a spec the answer is `none`.
  * @throws Failure, Cancelled
  */
 export async function readPersistence(
@@ -38,7 +38,7 @@ export async function readPersistence(
   );
 }
 
-/** What a server wrote when it last answered. Its file may be outdated, if CONFIG SET turned it off. */
+/** The persistence that a server had when it last answered. Its file may be outdated, if CONFIG SET turned it off. */
 function lastKnownPersistence(
   monitor: NodeControl,
   { container }: NodeSnapshot,
@@ -51,9 +51,9 @@ function lastKnownPersistence(
 }
 
 /**
- * A server that starts with an append-only file loads nothing else, and otherwise only loads a snapshot. So what it
- * writes now is of no use if it is not what it will load.
- * @param startupPersistence how it is configured to start; undefined: unknown
+ * A server that starts with an append-only file loads nothing else, and otherwise only loads a snapshot. So the file
+ * that it writes now is of no use unless it is the one that it will load.
+ * @param startupPersistence how the server is configured to start; undefined: unknown
  */
 export function persistenceAfterRestart(
   active: ActivePersistence | undefined,

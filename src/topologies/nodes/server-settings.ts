@@ -40,7 +40,7 @@ export async function readSettings(
 /** Names of settings, and `user NAME` or `role NAME` for ACL entries. */
 interface AppliedSettings {
   readonly changed: readonly string[];
-  /** What still differs, with the server's error. */
+  /** The settings that still differ, with the server's error. */
   readonly refused: readonly { readonly name: string; readonly why: string }[];
 }
 

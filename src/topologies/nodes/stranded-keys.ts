@@ -17,7 +17,10 @@ export const DELETES_STRANDED_KEYS = {
     version.product === 'valkey' && isVersionAtLeast(version, 9, 0),
 };
 
-/** What a cluster master would lose of the keys in slots that it does not own. @throws Failure, NoRoute, NoReply */
+/**
+ * Describes the keys that a cluster master would lose in slots that it does not own.
+ * @throws Failure, NoRoute, NoReply
+ */
 export async function describeStrandedKeyLoss(
   monitor: ServerAccess,
   { id, name, answer }: NodeSnapshot,

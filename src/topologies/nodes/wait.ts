@@ -10,7 +10,6 @@ export class NotYet {
 
 interface WaitOptions {
   readonly signal: AbortSignal;
-  /** ms */
   readonly timeoutMs: number;
   /** Polling interval in ms; default 25 */
   readonly everyMs?: number;
@@ -51,7 +50,7 @@ export async function waitUntil<T>(
 }
 
 /**
- * Runs `act` on all items, at most `limit` at a time. After an error no further item is started, the running ones are
+ * Calls `run` for all items, at most `limit` at a time. After an error no further item is started, the running ones are
  * awaited, and the first error is thrown: nothing continues in the background.
  */
 export async function forEachLimit<T>(
@@ -86,7 +85,7 @@ export async function settleAll<T>(promises: Iterable<Promise<T>>): Promise<T[]>
   });
 }
 
-/** Most waits are shorter, and would only flicker. In ms. */
+/** Most waits are shorter than this, and reporting them would only flicker. */
 const REPORT_INTERVAL_MS = 2000;
 
 /**

@@ -20,7 +20,7 @@ import { changeSettingsTemporarily, type NotedChanges } from '../temporary-chang
 import { failWith, openDedicatedConnection, type Work } from './node-handle';
 import { settleAll } from './wait';
 
-/** If this process dies, clients wait for this long at most. A discard that has been ordered is over by then. In ms. */
+/** If this process dies, clients wait for this long at most. A discard that has been ordered is over by then. */
 const PAUSE_DURATION_MS = 15_000;
 
 const RENEW_INTERVAL_MS = 200;
@@ -63,9 +63,9 @@ export class WriteBlocks implements AsyncDisposable {
   }
 
   /**
-   * Call it right before a discard.
-   * @param nodeIds the nodes that it concerns; all by default
-   * @throws Failure if one may have accepted writes, as when this process stood still
+   * Checks, right before a discard, that no block has lapsed.
+   * @param nodeIds the nodes to check; all by default
+   * @throws Failure if a node may have accepted writes, as when this process was suspended
    */
   assertUnbroken(nodeIds?: readonly string[]): void {
     for (const { node, hasLapsed } of this.#blocks.values())
@@ -82,7 +82,7 @@ export class WriteBlocks implements AsyncDisposable {
     return [setMinReplicas('0'), setMinReplicas(REFUSE_WRITES_SETTINGS[MIN_REPLICAS])];
   }
 
-  /** For a node that was stopped, and has not saved its settings meanwhile. Never throws. */
+  /** Ends the block of a node that was stopped, and has not saved its settings meanwhile. Never throws. */
   async forget({ id }: Pick<NodeSnapshot, 'id'>): Promise<void> {
     await this.#blocks.get(id)?.end({ hasStopped: true });
   }
@@ -177,7 +177,7 @@ class WriteBlock {
       const hasRestarted = info.get('run_id') !== this.#initialInfo.get('run_id');
       this.#hasGap ||= hasRestarted && acceptsWrites(info);
       if (hasRestarted || this.#isReplaced(info)) return void this.end();
-      // Without its lock, the operation discards nothing more, and the node may be another one's.
+      // Without its lock, the operation discards nothing more, and another operation may own the node.
       await operation.proveLock?.();
       if (this.#pausedUntil !== undefined && !this.#ending) await this.#pause();
     } catch (error) {

@@ -38,7 +38,7 @@ import { settleAll } from '../nodes/wait';
 import { type PartitionPlan, replaceableMasters } from './plan-partition';
 import { assertCanSetRoutes, removeRouteHelpers, setRoutes } from './routes';
 
-/** What a plan cannot know. It changes nothing. @throws Failure, Cancelled */
+/** Checks the conditions that a plan cannot know. Changes nothing. @throws Failure, Cancelled */
 export async function checkPartition(
   monitor: NodeControl,
   { nodes, bindTo }: PartitionPlan,
@@ -139,7 +139,7 @@ export async function removePartition(
   if (!record) return;
   try {
     await removeCut(monitor, topologyId, record, operation);
-    // Only a heal ends the pause that an interrupted one has left, so there must remain something to heal.
+    // Only a heal ends the pause that an interrupted heal has left, so the record must remain until then.
     if ((await findStillPausedNodes(engine, record)).length === 0)
       await forgetPartition(monitor, topologyId, operation);
   } finally {
@@ -204,8 +204,10 @@ async function restoreBind(
 }
 
 /**
- * TCP retries ever more rarely, so a connection across the partition could stay silent for as long again as that has lasted.
- * @returns for each node a function that closes those it has now, which makes the servers connect anew
+ * TCP retries ever more rarely, so a connection across the partition could stay silent for as long again as the
+ * partition has lasted.
+ * @returns for each node a function that closes its present connections across the partition, which makes the servers
+ * connect anew
  */
 function prepareClosingDeadConnections(
   monitor: NodeControl,
@@ -213,7 +215,7 @@ function prepareClosingDeadConnections(
 ): Promise<(() => Promise<unknown>)[]> {
   return settleAll(
     topology.nodes.filter(observedRole).map(async (node) => {
-      // They also end by themselves, so a node that stops responding is no reason to keep the partition.
+      // Such connections also end by themselves, so a node that stops responding is no reason to keep the partition.
       const subject = `${node.name}: closing connections across the partition`;
       const warnAndSkip = warnOnError(monitor.log, subject, isServerRequestError);
       const separatedHosts = topology.nodes

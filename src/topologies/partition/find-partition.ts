@@ -25,17 +25,17 @@ export interface DetectedPartition {
   readonly isRecorded: boolean;
 }
 
-/** What a server binds to if its configuration does not say. */
+/** The addresses that a server binds to if its configuration has no `bind`. */
 const DEFAULT_BIND = '* -::*';
 
 interface NodeCut {
   readonly run: CutNode;
   readonly blocked: readonly string[];
-  /** The value to go back to, if `bind` cuts it off. */
+  /** The value to restore, if the node is cut off by `bind`. */
   readonly bind: string | undefined;
 }
 
-/** It changes nothing. @returns undefined if there is nothing to heal @throws Failure */
+/** Changes nothing. @returns undefined if there is nothing to heal @throws Failure */
 export async function findPartition(
   monitor: NodeControl,
   topology: TopologySnapshot,
@@ -73,7 +73,7 @@ export async function findPartition(
       blocked: [...new Set([...(record?.blocked ?? []), ...unrecorded.flatMap(({ blocked }) => blocked)])],
       bind: record?.bind ?? unrecorded.find(({ bind }) => bind !== undefined)?.bind,
       masters: record?.masters ?? [],
-      // An interrupted heal may have paused any of them, and a server does not tell.
+      // An interrupted heal may have paused any responding node, and a server does not report whether it is paused.
       paused: record?.paused ?? (await settleAll(responding.map((node) => readCurrentRun(engine, node)))),
     },
   };

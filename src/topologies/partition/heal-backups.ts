@@ -23,7 +23,10 @@ export interface NodeBackup {
 export const replicationIdOf = (node: NodeSnapshot | undefined): string | undefined =>
   node && replicationOf(node)?.replicationId;
 
-/** For a node without a backlog that tells, such as a master that has restarted. @throws Failure, Cancelled */
+/**
+ * Compares the data of a node whose backlog is of no help, such as a master that has restarted.
+ * @throws Failure, Cancelled
+ */
 async function hasSameData(
   { monitor, topology, operation }: Task,
   winner: NodeSnapshot,
@@ -41,7 +44,7 @@ async function hasSameData(
 
 /** The backups that a heal makes of running nodes. */
 export class HealBackups {
-  /** By node id, with the node as it was then. */
+  /** The backups by node id, each with its node as it was then. */
   readonly #backups = new Map<string, { readonly node: NodeSnapshot; readonly backup: Backup }>();
   /** By node id. */
   readonly #failures = new Map<string, Text>();
@@ -68,8 +71,8 @@ export class HealBackups {
   }
 
   /**
-   * What became of the masters that are replicas now: the proof that one had no writes of its own, or else its backup. The
-   * servers can add a count to that, unless the new master has restarted.
+   * The losses of the masters that are replicas now: either the proof that a master had no writes of its own, or its
+   * backup. The servers can add a count to that, unless the new master has restarted.
    */
   lossesIn(topology: TopologySnapshot): DataLoss[] {
     const at = this.task.monitor.now();
@@ -154,7 +157,7 @@ export class HealBackups {
     );
   }
 
-  /** Deletes the backups of the masters that have stayed masters, and that nobody doubts. */
+  /** Deletes the backups of the masters that have stayed masters, and whose role no node disputes. */
   async discardNeedless(topology: TopologySnapshot, disputedMasters: readonly NodeSnapshot[]): Promise<void> {
     const staysMaster = (node: NodeSnapshot): boolean =>
       observedRole(node) === 'master' && !disputedMasters.some(({ id }) => id === node.id);

@@ -12,9 +12,9 @@ import { isServerRequestError, type Task } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 
 /**
- * Whether every node that could help to replace a master has it as one, and hears from it again.
+ * Checks whether every node that could help to replace a master knows it as master, and hears from it again.
  * @param reconnectedAt by `performance.now()`, like the result
- * @returns 0 if not; otherwise the time from which its pause could make a sentinel doubt it again
+ * @returns 0 if not; otherwise the time from which the pause could make a sentinel consider the master down again
  */
 export async function readTrustDeadline(
   { monitor, topology }: Task,
@@ -52,8 +52,8 @@ export async function readTrustDeadline(
 }
 
 /**
- * The pause also holds back a sentinel's PUBLISH, and its pings behind that, so it would replace a healthy master. On a new
- * connection, it pings first.
+ * The pause also holds back a sentinel's PUBLISH, and the pings queued behind it, so the sentinel would replace a
+ * healthy master. On a new connection, a sentinel pings first.
  */
 async function disconnectBlockedSentinels(masterConnection: NodeConnection): Promise<void> {
   for (const client of parseClientList(String(await masterConnection.run(['CLIENT', 'LIST']))))

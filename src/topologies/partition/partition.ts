@@ -45,7 +45,7 @@ export function proposePartition(
   const summary = text('Cut off {0} from the other nodes. Clients still reach both sides.', names);
   const options = {
     doing: text('Cutting off {0}', names),
-    // Announced, so that other windows do not take it for an interrupted one.
+    // The operation is announced, so that other windows do not take the partition for an interrupted one.
     effects: {},
     entry: {
       nodes: ids,
@@ -122,7 +122,7 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
   });
   const options = {
     doing: text('Healing the partition of {0}', topology.name),
-    // Announced, so that other windows judge what was discarded only once they know its backup.
+    // The operation is announced, so that other windows judge what was discarded only once they know its backup.
     effects: {},
     duringPartition: true,
     startsNodes: plan.stopped.length > 0,
@@ -167,11 +167,11 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
 }
 
 interface CountedDataAtRisk extends DataAtRisk {
-  /** Those that only it has. */
+  /** The writes that only this node has. */
   readonly writes: WriteCount;
 }
 
-/** Counting pauses a master's writes for a moment, so only one that is replaced already is asked. */
+/** Counting pauses a master's writes for a moment, so it is done only on a master that has been replaced already. */
 async function countWrites(
   { monitor }: Application,
   topology: TopologySnapshot,

@@ -8,7 +8,10 @@ import { pauseCommands, UNPAUSE_COMMAND } from '../failover/failover-plan';
 import { failWith, openDedicatedConnection, type Task } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 
-/** A pause that lapsed while this process stands still, or is gone, would let a doomed master accept writes. In ms. */
+/**
+ * A pause that lapsed while this process is suspended, or gone, would let a master accept writes that it later
+ * discards.
+ */
 const INDEFINITE_PAUSE_DURATION_MS = 365 * 24 * 3600 * 1000;
 
 /** The nodes whose writes a heal has paused. They are recorded first, so that a later heal takes them over. */
@@ -16,7 +19,7 @@ export class PausedMasters {
   /** By node id. */
   readonly #connections = new Map<string, NodeConnection>();
 
-  /** @param alreadyPausedIds the ids of the nodes that an interrupted heal has paused, which may be replicas by now */
+  /** @param alreadyPausedIds the nodes that an interrupted heal has paused, which may be replicas by now */
   constructor(
     private readonly task: Task,
     alreadyPausedIds: readonly string[],
@@ -48,7 +51,7 @@ export class PausedMasters {
     return requireExisting(this.#connections.get(id));
   }
 
-  /** @param deadline by `performance.now()`: later than that, the node stays paused @throws Failure, or server trouble */
+  /** @param deadline by `performance.now()`: after it, the node stays paused @throws Failure, and connection errors */
   async resume(node: NodeSnapshot, deadline?: number): Promise<void> {
     if (!(await this.#sendUnderLock(node, UNPAUSE_COMMAND, deadline))) return;
     this.connectionTo(node).close();

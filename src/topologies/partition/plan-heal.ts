@@ -1,4 +1,4 @@
-/** Which data is at stake when the two sides of a partition meet again. */
+/** A node whose data may be replaced when the two sides of a partition meet again. */
 
 import { startableNodes } from '../../core/model/capabilities';
 import { configEpochOf, peersOf, selfPeer, slotsOfShard } from '../../core/model/cluster-facts';
@@ -29,7 +29,10 @@ export interface DataAtRisk {
   readonly winner: NodeSnapshot | undefined;
   /** False if the winner, or the backup of the node's own master, is proven to have all of its writes. */
   readonly needsBackup: boolean;
-  /** It has a winner that no election across the partition can replace, so it may be told to follow that one. */
+  /**
+   * Whether the node has a winner that no election across the partition can replace, so it may be told to follow that
+   * winner.
+   */
   readonly isDecided: boolean;
 }
 
@@ -53,7 +56,7 @@ export function planHeal(topology: TopologySnapshot): HealPlan {
       candidates.some(
         (other) => other.node !== node && other.node === master && hasAllWritesOf(master, node),
       );
-    // It only has to catch up.
+    // The node only has to catch up.
     if (isCovered && winner && masterOf(node, topology) === winner) return [];
     const isDecided = winner !== undefined && !mayBeReplaced(winner, topology);
     return [{ node, winner, needsBackup: !isCovered, isDecided }];
@@ -90,7 +93,7 @@ export function replacementOf(node: NodeSnapshot, topology: TopologySnapshot): N
     // A replica that a restart has taken out of the partition still has the writes of its old master.
     return areSeparated(topology, node, winner) || rootMaster(node, topology) !== winner ? winner : undefined;
   }
-  // It answers as master before the sentinel that promotes it has noticed.
+  // A promoted replica answers as master before the sentinel that promotes it has noticed.
   return topology.nodes.flatMap(sentinelViewsOf).some((view) => promotedNodeIn(view, topology) === node)
     ? undefined
     : winner;
@@ -104,7 +107,7 @@ export function winnerFor(node: NodeSnapshot, topology: TopologySnapshot): NodeS
   return view && masterNamedIn(view, topology);
 }
 
-/** A running master speaks for itself. What a stopped one has claimed, the others remember. */
+/** A running master reports its own slots. The claims of a stopped master come from the other nodes. */
 function slotOwnerOf(slots: readonly SlotRange[], topology: TopologySnapshot): NodeSnapshot | undefined {
   const runningClaims = mastersOf(topology).map((node) => ({
     node,
@@ -121,7 +124,7 @@ function slotOwnerOf(slots: readonly SlotRange[], topology: TopologySnapshot): N
     .sort((a, b) => b.epoch - a.epoch)[0]?.node;
 }
 
-/** What the responding nodes of a cluster say about one of them. */
+/** The entries that the responding nodes of a cluster have for a node. */
 const peerEntriesFor = (node: NodeSnapshot, { nodes }: TopologySnapshot): ClusterPeer[] =>
   nodes.flatMap((other) => peersOf(other).filter(({ ip, port }) => isNodeAt(node, ip, port)));
 
@@ -131,8 +134,8 @@ const mayBeReplaced = (node: NodeSnapshot, topology: TopologySnapshot): boolean 
   (canOtherSideReplace(node, topology) || isContested(node, topology));
 
 /**
- * Whether an election may be under way or over, wherever the cut is now. Say Docker has restarted the master that was cut
- * off, or the sentinels that have replaced it were killed.
+ * Whether an election may be under way or over, wherever the cut is now. For example, Docker has restarted the master
+ * that was cut off, or the sentinels that have replaced it were killed.
  */
 function isContested(master: NodeSnapshot, topology: TopologySnapshot): boolean {
   if (topology.shape === 'cluster')

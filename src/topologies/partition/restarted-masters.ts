@@ -25,15 +25,15 @@ import { runOperation } from '../run-operation';
 import { backupsSince, type NodeBackup } from './heal-backups';
 import { planHeal } from './plan-heal';
 
-/** A master whose server has ended since the cut was made. */
+/** A master whose server has exited since the cut was made. */
 export interface ExitedMaster {
   readonly id: string;
   readonly stream: string;
-  /** It has not run since, so its files are as it has left them. */
+  /** Whether the master has not run since, so that its files are as it left them. */
   readonly isUntouched: boolean;
 }
 
-/** Has to be read before those masters are started. @throws Failure */
+/** Must be called before those masters are started. @throws Failure */
 export async function findExitedMasters(
   engine: Engine,
   { masters }: PartitionRecord,
@@ -86,20 +86,21 @@ export function lossesOfExitedMasters(
   });
 }
 
-/** Returns once they are stored, because the record from which they were worked out goes next. */
+/** Returns once the losses are stored, because the record from which they were worked out is removed next. */
 export async function storeLosses(
   { activity }: Application,
   topologyId: string,
   losses: readonly DataLoss[],
 ): Promise<void> {
   for (const loss of losses) await activity.addLoss(topologyId, loss);
-  // The exchange with the stored activity also writes.
+  // Reading the stored activity also writes the new entries to it.
   if (losses.length > 0) await activity.readStored();
 }
 
 /**
  * A kill ends the cut of a node, so `start` can take the place of `heal`. Call this before the start.
- * @returns what to run after it: it enters the losses, and removes the record if nothing is left to heal
+ * @returns a function to run after the start, which stores the losses, and removes the record if nothing is left to
+ * heal
  * @throws Failure
  */
 export async function prepareEndOfPartition(

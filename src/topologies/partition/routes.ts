@@ -30,7 +30,7 @@ for (@ARGV) {
   die "$_: $said\n" unless $adds xor connect($s, $address);
 }`;
 
-/** Both ways judge by what the kernel then does with the address, so that repeating them is harmless. */
+/** Both `ip` and Perl check what the kernel then does with the address, so that repeating them is harmless. */
 const ROUTE_SCRIPT = `command -v ip >/dev/null || LC_ALL=C exec perl -e "$0" "$@"
 how=$1; shift
 for peer; do
@@ -86,6 +86,6 @@ export async function setRoutes(
   if (exitCode !== 0) throw new Failure(what, { why: output.trim(), remedies: ['retry', 'showLog'] });
 }
 
-/** Removes what a killed process was about to start. @throws Failure */
+/** Removes the helper containers that a killed process was about to start. @throws Failure */
 export const removeRouteHelpers = (engine: Engine, topologyId: string): Promise<void> =>
   removeUnstartedHelpers(engine, helperLabelPrefix(topologyId));

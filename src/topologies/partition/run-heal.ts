@@ -59,14 +59,14 @@ export interface HealResult {
   readonly nodes: readonly string[];
   /** The names of the nodes that had stopped meanwhile, and run again. */
   readonly started: readonly string[];
-  /** What nodes had before they copied another master. */
+  /** The backups of the data that nodes had before they copied another master. */
   readonly backups: readonly NodeBackup[];
   readonly remarks: readonly Text[];
 }
 
 export const NOT_PARTITIONED: HealResult = { nodes: [], started: [], backups: [], remarks: [] };
 
-/** An election of sentinels takes up to 10 s, and a cluster keeps a master's FAIL for twice the node timeout. In ms. */
+/** An election of sentinels takes up to 10 s, and a cluster keeps a master's FAIL for twice the node timeout. */
 const AGREEMENT_TIMEOUT_MS = 60_000;
 
 /** How often masters are paused until no further one is at stake. */
@@ -203,7 +203,6 @@ class PartitionHealer {
     return this.task.monitor.query(this.task.topology.id, { retry: true });
   }
 
-  /** Pauses the masters, and backs up what is at stake. */
   async #pauseAndBackUp(): Promise<{ topology: TopologySnapshot; stakes: readonly DataAtRisk[] }> {
     const { monitor, operation, topology: initialTopology } = this.task;
     await this.paused.pause(mastersAtStake(planHeal(initialTopology)));
@@ -242,7 +241,7 @@ class PartitionHealer {
     await removePauseRecords(await monitor.connect(), topology);
   }
 
-  /** Sentinels would take ten seconds to do it, and minutes for replicas. Cluster nodes do it at once. */
+  /** Sentinels would take ten seconds to demote a master, and minutes for replicas. Cluster nodes do it at once. */
   async #demote(node: NodeSnapshot, winner: NodeSnapshot | undefined): Promise<void> {
     const { operation, topology } = this.task;
     if (!winner || topology.shape !== 'sentinel') return;
@@ -257,7 +256,7 @@ class PartitionHealer {
     return this.paused.has(node) ? this.paused.connectionTo(node) : this.task.monitor.connectionTo(node.id);
   }
 
-  /** Ends every pause, once the nodes reach each other again. @returns the masters that are still doubted */
+  /** Ends every pause, once the nodes reach each other again. @returns the masters whose role is still disputed */
   async #waitForAgreementAndResume(): Promise<NodeSnapshot[]> {
     const { paused } = this;
     const { operation } = this.task;

@@ -34,7 +34,7 @@ import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-return';
 import { confirmStarted } from '../verify/node-states';
 import { replacementOf, winnerFor } from './plan-heal';
 
-/** A server that was started a moment ago replies within this time, unless it has much data to load. In ms. */
+/** A server that was started a moment ago replies within this time, unless it has much data to load. */
 const STARTUP_GRACE_MS = 5000;
 
 const LOADING_TIMEOUT_MS = 60_000;
@@ -65,8 +65,8 @@ export async function waitForRestarts(
 }
 
 /**
- * Creates the containers of removed nodes, because the others may take one of those for their master. A lost network is left
- * to {@link startStoppedNodes}: it needs all nodes stopped.
+ * Creates the containers of removed nodes, because the others may take one of those for their master. A lost network is
+ * left to {@link startStoppedNodes}: it needs all nodes stopped.
  * @throws Failure, Cancelled
  */
 export async function recreateRemovedNodes(task: Task<Provisioner>): Promise<void> {
@@ -147,7 +147,7 @@ export async function startStoppedNodes(
   return remarks.map(({ what }) => what);
 }
 
-/** A cluster node that was in the minority waits for up to 5 s, and an election may have to come first. In ms. */
+/** A cluster node that was in the minority waits for up to 5 s, and an election may have to come first. */
 const WRITABLE_TIMEOUT_MS = 30_000;
 
 /** @returns a remark if some data has no master that accepts writes by then @throws Failure, Cancelled */

@@ -9,11 +9,11 @@ import { CLUSTER_FILE, configurationFile } from './left-nodes';
 export interface NodeToAddress {
   readonly port: number;
   readonly isSentinel: boolean;
-  /** The id of a container that has its volume. */
+  /** The id of a container that mounts the node's volume. */
   readonly access: string;
   /** The address that its container was given. */
   readonly address: string | undefined;
-  /** Its server runs, so it keeps its address, and its files are not ours to change. */
+  /** Whether its server runs. It then keeps its address, and its files must not be changed. */
   readonly isUp: boolean;
 }
 
@@ -139,7 +139,10 @@ function findAddressMentions(content: string): AddressMention[] {
 const ownAddressIn = (content: string): string | undefined =>
   /^[0-9a-f]{40} (\d+\.\d+\.\d+\.\d+):\S+ myself\b/m.exec(content)?.[1];
 
-/** Such a file with other addresses. @param addressFor returns undefined to leave one as it is */
+/**
+ * Replaces the addresses in a redis.conf, a sentinel.conf or a nodes.conf.
+ * @param addressFor returns undefined to leave an address as it is
+ */
 export function replaceAddresses(
   content: string,
   addressFor: (mention: AddressMention) => string | undefined,

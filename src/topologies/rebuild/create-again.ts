@@ -15,9 +15,9 @@ const formatPorts = (spec: Spec): string =>
     ...(spec.shape === 'sentinel' ? [formatPortRange(portRangeOf(spec, 'firstSentinelPort'))] : []),
   ].join(', ');
 
-/** What is asked of a topology that is created again. */
+/** The options for a topology that is created again. */
 interface RecreationOptions {
-  /** By default, what it was going to be. */
+  /** By default, the spec of the interrupted creation. */
   readonly spec?: Spec | undefined;
   /** Identifies the topology file that asks for it. */
   readonly file?: string;

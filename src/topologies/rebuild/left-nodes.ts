@@ -15,12 +15,12 @@ import { NotYet, waitUntil } from '../nodes/wait';
 
 /** A node without a container, as its volume shows it. */
 export interface OrphanedNode extends NodeFiles {
-  /** The id of a container that has its volume. */
+  /** The id of a container that mounts the node's volume. */
   readonly access: string;
   readonly isMarked: boolean;
   /** The server that wrote its data; undefined if it has none. */
   readonly server: ServerVersion | undefined;
-  /** It has no persistence, but a snapshot that a synchronization may have left. */
+  /** Whether the node has no persistence, but a snapshot that a synchronization may have left. */
   readonly hasSyncSnapshot: boolean;
 }
 

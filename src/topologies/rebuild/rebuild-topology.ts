@@ -102,7 +102,10 @@ export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: 
   await reissueCertificates(task, topology.id);
 }
 
-/** Without containers, the listing cannot read the copy of a changed spec. Its labels may name an image that is too old for the data. */
+/**
+ * Without containers, the listing cannot read the stored copy of a changed spec, and the topology's labels may name an
+ * image that is too old for the data.
+ */
 async function withAppliedSpecFromVolume(
   engine: Engine,
   topology: TopologySnapshot,
@@ -129,7 +132,10 @@ function assertNameUnused({ store }: TopologyReader, { id, name }: TopologySnaps
   });
 }
 
-/** The missing nodes: data nodes by port, then sentinels. @param helperIds receives the containers to remove afterwards */
+/**
+ * The missing nodes: data nodes by port, then sentinels.
+ * @param helperIds receives the containers to remove afterwards
+ */
 async function readOrphanedNodes(engine: Engine, task: Task, helperIds: string[]): Promise<OrphanedNode[]> {
   const { topology, operation } = task;
   const volumeRows = await listTopologyVolumes(engine, operation.signal);
@@ -179,7 +185,7 @@ function assertFinished({ id, name, state, spec }: TopologySnapshot, orphans: re
   );
 }
 
-/** The node that had the mark may be gone for good. */
+/** Rewrites the completion mark, because the node that had it may have been deleted. */
 async function restoreCompleteMark(monitor: NodeControl, id: string): Promise<void> {
   const { state, nodes = [] } = monitor.store.get(id) ?? {};
   if (state === 'complete') return;

@@ -41,13 +41,13 @@ import type { OrphanedNode } from './left-nodes';
 
 type NodeToRecreate = OrphanedNode & { readonly labels: NodeLabels; readonly image: string };
 
-/** What is left of a topology, and what is to be created. */
+/** The remaining parts of a topology, and the nodes to create. */
 export interface RebuildContext {
   readonly engine: Engine;
   readonly owner: TopologyLabels;
   readonly image: string;
   readonly settings: ContainerSettings;
-  /** The containers of its nodes that are left, and that of a shared network. */
+  /** The containers of the nodes that still have one, and the holder of a shared network. */
   readonly rows: readonly ContainerRow[];
   readonly holder: ContainerRow | undefined;
   readonly nodes: readonly NodeToRecreate[];
@@ -59,7 +59,11 @@ type NetworkOptionsFactory = (
   node: NodeToRecreate,
 ) => Pick<Parameters<typeof createContainer>[1], 'network' | 'publish' | 'joinNetworkOf'>;
 
-/** The settings that a topology was created with. The present ones count only where nothing tells. @throws Failure */
+/**
+ * The container settings that a topology was created with. The current settings are used only for values that nothing
+ * has recorded.
+ * @throws Failure
+ */
 export async function readOriginalContainerSettings(
   monitor: Provisioner,
   orphans: readonly OrphanedNode[],

@@ -1,4 +1,4 @@
-/** What a creation leaves behind if it is killed early, and whether that is worth keeping. */
+/** Decides whether the remains of a creation that was killed early are worth keeping. */
 
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
@@ -27,8 +27,8 @@ import { knownImages } from './choose-image';
 import { type OrphanedNode, readOrphanedNode } from './left-nodes';
 
 /**
- * What a topology was to become, if its creation ended before its nodes were connected, and none of them has any data.
- * Changes nothing.
+ * The spec of a topology whose creation ended before its nodes were connected, if none of them has any data. Changes
+ * nothing.
  * @returns undefined if that is not certain
  * @throws Failure, Cancelled
  */

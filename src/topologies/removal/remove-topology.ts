@@ -15,7 +15,7 @@ import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { forEachLimit, settleAll } from '../nodes/wait';
 
-/** Only what is on machines of a Swarm that do not respond is left of a topology. */
+/** The topology was removed, except for its parts on machines of a Swarm that do not respond. */
 export class PartlyRemoved extends Failure {
   constructor(topologyName: string, machines: readonly string[], cause: unknown) {
     const names = machines.join(', ');

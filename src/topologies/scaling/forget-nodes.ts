@@ -45,7 +45,7 @@ export async function forgetInCluster(
   );
 }
 
-/** @returns which of them the node still knew, in words; undefined when none */
+/** @returns a description of the removed nodes that the node still knew; undefined if it knew none */
 async function forgetRemovedOn(
   node: NodeHandle,
   removed: readonly RemovedNode[],
@@ -74,7 +74,7 @@ async function forgetRemovedOn(
     : `${node.name} knew ${knownPeers.map((p) => p.id.slice(0, 8)).join(', ')}`;
 }
 
-/** Time within which a master notices that a stopped replica is gone. In ms. */
+/** The time within which a master notices that a stopped replica is gone. */
 const REPLICA_DISCONNECT_TIMEOUT_MS = 20_000;
 
 /**

@@ -17,7 +17,7 @@ import { nonConflictingLibraries } from '../slots/plans/plan-carrying';
 
 const MEET_TIMEOUT_MS = 60_000;
 
-/** A new replica first copies all of its master's data. In ms. */
+/** A new replica first copies all of its master's data. */
 export const FULL_SYNC_TIMEOUT_MS = 600_000;
 
 /**
@@ -102,7 +102,7 @@ export async function clusterReplicate(replica: NodeHandle, master: NodeHandle):
   await replica.connection.run(['CLUSTER', 'REPLICATE', myId]);
 }
 
-/** Function libraries are code, rarely more than a few kilobytes in total. In ms. */
+/** Function libraries are code, rarely more than a few kilobytes in total. */
 const FUNCTION_COPY_TIMEOUT_MS = 30_000;
 
 /**
@@ -134,7 +134,7 @@ export async function readMinReplicasToWrite({ connection }: NodeHandle): Promis
   return Number(flatReplyToMap(reply)?.get(MIN_REPLICAS) ?? 0);
 }
 
-/** Nodes exchange pings within half the node timeout, which is rarely set higher than this. In ms. */
+/** Nodes exchange pings within half the node timeout, which is rarely set higher than this. */
 const SHARD_ID_TIMEOUT_MS = 15_000;
 
 /**

@@ -158,10 +158,10 @@ function masterFor(
   return master;
 }
 
-/** Sentinels ask a master for its replicas every 10 s. In ms. */
+/** Sentinels ask a master for its replicas every 10 s. */
 const REPLICA_DISCOVERY_TIMEOUT_MS = 25_000;
 
-/** After how many looks a sentinel is hurried again. */
+/** After this many polls, a sentinel is made to ask its master again. */
 const POLLS_BETWEEN_REFRESHES = 20;
 
 /** Waits until the sentinels know all replicas of their master. @throws Failure, Cancelled */
@@ -253,7 +253,7 @@ export async function setQuorum(
   );
 }
 
-/** A sentinel trusts a reply for only two or three periods, so this must not be shorter than its timer's tick. ms */
+/** A sentinel trusts a reply for only two or three periods, so this must not be shorter than its timer's tick. */
 const SHORT_INFO_INTERVAL_MS = 100;
 
 /** Runs in the sentinel's container, so it sets the period back even if this process dies or stands still. */

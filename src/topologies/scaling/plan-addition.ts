@@ -48,7 +48,7 @@ export interface AdditionPlan {
   readonly network: string;
   readonly newNodes: readonly AddressedNode[];
   readonly steps: readonly FailoverStep[];
-  /** What the user should know, one sentence each. */
+  /** Facts that the user should know, one sentence each. */
   readonly remarks: readonly Text[];
 }
 

@@ -189,7 +189,7 @@ function sentinelForgetSteps(
     .map((s) => stepOn(s, text('{0} forgets {1} and rediscovers the others', s.name, names), ...commands));
 }
 
-/** Notes about remaining nodes that do not respond. They will still know the removed node when they come back. */
+/** Remarks about remaining nodes that do not respond. They will still know the removed node when they come back. */
 function unresponsiveNodeRemarks({ nodes }: TopologySnapshot, removedNodes: readonly NodeSnapshot[]): Text[] {
   const names = joinNames(removedNodes);
   return nodes
@@ -351,7 +351,7 @@ export interface RemovalPlan {
   readonly steps: readonly FailoverStep[];
   /** Set if it may delete the last copy of some data, which the user has to accept. Also the first remark. */
   readonly loss?: Text | undefined;
-  /** What the user should know, one sentence each. */
+  /** Facts that the user should know, one sentence each. */
   readonly remarks: readonly Text[];
 }
 

@@ -56,7 +56,7 @@ import { planNodeRemoval, type RemovalPlan, type RemovalStrategy } from './plan-
  * Removes a node from a topology, with its container and volume. First its role is reassigned: a master fails over, or
  * its slots move and its replicas follow other masters. Then the other nodes forget it. After cancellation or failure
  * the topology still works, and running it again continues from the state that the servers report.
- * @param strategy one of the options that planRemoval returns for the node
+ * @param strategy one of the options that planNodeRemoval returns for the node
  * @returns remarks, such as on losses that the user has accepted
  * @throws LossRefused; Failure naming the node that did not respond as expected; Cancelled
  */
@@ -227,8 +227,8 @@ class RemovalSteps {
   }
 
   /**
-   * Repeats a step while a node refuses it with LOADING. If {@link withoutReplicaMigration} could not prevent it, a drained master
-   * and its replicas begin to copy the data of the new owner, at a moment that we cannot know.
+   * Repeats a step while a node refuses it with LOADING. If {@link withoutReplicaMigration} could not prevent it, a
+   * drained master and its replicas begin to copy the data of the new owner, at a moment that we cannot know.
    */
   #retryWhileLoading(step: () => Promise<void>): Promise<void> {
     const { operation } = this;
@@ -415,7 +415,7 @@ export async function forgetAndErase(task: Task, removed: readonly RemovedNode[]
   await forgetInSentinels(monitor, topology, nodes, removed, operation);
   if (removed.some(({ role }) => role !== 'sentinel')) await assertMastersSurvived(task, removed);
   await operation.proveLock?.();
-  // Those that are already gone are ignored.
+  // Containers and volumes that are already gone are ignored.
   await forEachLimit(removed, MAX_CONCURRENT_REMOVALS, async (removedNode) => {
     operation.step(text('Removing {0}', removedNode.name));
     await removeContainer(engine, removedNode.containerId);

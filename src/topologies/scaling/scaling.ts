@@ -102,9 +102,9 @@ export interface AdditionInput {
   readonly kind: 'replica' | 'shard' | 'sentinels';
   /** The master that a new replica follows; the only one if omitted. */
   readonly of?: string;
-  /** Of a new shard. */
+  /** The number of replicas of a new shard. */
   readonly replicas?: number;
-  /** Of sentinels. */
+  /** The number of sentinels to add. */
   readonly count?: number;
   /** A majority of all sentinels if omitted. */
   readonly quorum?: number;

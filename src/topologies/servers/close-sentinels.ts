@@ -20,9 +20,10 @@ import { utf8AsLatin1 } from './node-config';
 import { runningImage } from './running-image';
 
 /**
- * Gives the sentinels of a topology with one password the users that they lack if they still admit everyone.
- * A closed sentinel gives no vote to one that does not log in, so all are closed together, and none is restarted.
- * One that is paused or fails stays open until the next call. Its failure is logged, so that it keeps no node from starting.
+ * Adds the missing ACL users to the sentinels of a topology with one password, if they still admit everyone. A secured
+ * sentinel gives no vote to a peer that does not log in, so all are secured together, and none is restarted. A sentinel
+ * that is paused or fails stays open until the next call. Its failure is logged, so that it keeps no node from
+ * starting.
  */
 export async function secureSentinels(monitor: NodeControl, topologyId: string): Promise<void> {
   const topology = monitor.store.get(topologyId);
@@ -36,12 +37,12 @@ export async function secureSentinels(monitor: NodeControl, topologyId: string):
   const stopped = openSentinels.filter((one) => !one.isRunning);
   const running = sentinels.filter((one) => one.isRunning);
   await filterSucceeding(stopped, (one) => one.secureConfigFile());
-  // Those that are closed already may have connections from the others that were made without a login.
+  // Sentinels that are secured already may have connections from the others that were made without a login.
   await filterSucceeding(await filterSucceeding(running, (one) => one.addLogin()), (one) =>
     one.restrictDefaultUser(),
   );
 
-  /** @returns the sentinels for which `act` neither failed nor returned false */
+  /** @returns the sentinels for which `action` neither failed nor returned false */
   async function filterSucceeding(
     candidates: SentinelSecurer[],
     action: (sentinel: SentinelSecurer) => Promise<unknown>,
@@ -72,7 +73,10 @@ class SentinelSecurer {
     return this.node.container.state === 'running';
   }
 
-  /** Goes by its file, which has the outcome last, and can be read without waiting for a server that does not reply. */
+  /**
+   * Decides by the sentinel's file, which is written last, and can be read without waiting for a server that does not
+   * reply.
+   */
   async admitsAnonymousClients(): Promise<boolean> {
     const conf = await readContainerFile(
       await this.monitor.connect(),
@@ -86,7 +90,7 @@ class SentinelSecurer {
     return (rules === undefined || admitsEveryone(rules)) && supportsSentinelAcl(await this.#serverVersion());
   }
 
-  /** Makes it accept and send the login, but takes nothing away yet. */
+  /** Makes the sentinel accept and send the login, but takes no permission away yet. */
   async addLogin(): Promise<void> {
     const [, adminCommand = [], ...peerLoginCommands] = await this.#commands();
     await (await this.#connection()).runAll([adminCommand, ...peerLoginCommands]);
@@ -114,7 +118,7 @@ class SentinelSecurer {
     await (await this.#connection()).runAll(commands);
   }
 
-  /** For a stopped sentinel, so that it is closed and can ask for votes whoever starts it. */
+  /** Edits the file of a stopped sentinel, so that it is secured and can ask for votes, whoever starts it. */
   async secureConfigFile(): Promise<void> {
     const lines = utf8AsLatin1((await this.#configLines()).join('\n'));
     const edit = (content: string): string =>

@@ -16,8 +16,8 @@ import { runningImage } from './running-image';
 import { withTrialServer } from './trial-server';
 
 /**
- * The settings and users that a data node would have if nobody had changed it by hand. A temporary server tells, since
- * the defaults depend on the version.
+ * The settings and users that a data node would have if nobody had changed it by hand. They are read from a temporary
+ * server, since the defaults depend on the version.
  * @param options `withLogLevel` replaces the log level with which a temporary server starts
  * @throws Failure, Cancelled, and connection errors
  */

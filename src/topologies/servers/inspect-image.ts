@@ -213,7 +213,7 @@ export interface ImageStartOptions {
   readonly modules: BundledModules | undefined;
   /** Replaces the image's entry point on data nodes; undefined: the image's own is used. */
   readonly entryPoint: readonly string[] | undefined;
-  /** The same without the relay, for scripts that people read. */
+  /** `entryPoint` without the relay, for scripts that people read. */
   readonly exportedEntryPoint: readonly string[] | undefined;
   /**
    * Added to the configuration of data nodes: loads the modules that the image's own command, which ours replaces,
@@ -225,7 +225,10 @@ export interface ImageStartOptions {
 /** The part that is read from the image's files. */
 type StartFacts = Pick<ImageStartOptions, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
 
-/** They reach a shell, a configuration file and the rights of a container, so only what an image can yield passes. */
+/**
+ * These facts reach a shell, a configuration file and the rights of a container, so only values that an image can yield
+ * are accepted.
+ */
 const areStartFacts = objectWith<StartFacts>({
   runsAs: objectWith({
     user: optional(matching(new RegExp(`^${SERVER_UID}:[\\w.-]+$`))),

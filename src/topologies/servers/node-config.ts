@@ -86,7 +86,11 @@ const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
   add: add.map((line) => utf8AsLatin1(line.trim())),
 });
 
-/** A node's files after a change. @param writerImage the image whose server wrote them, if not its own @throws Failure */
+/**
+ * A node's files after a change.
+ * @param writerImage the image whose server wrote them, if not the node's own
+ * @throws Failure
+ */
 export async function configAfterChange(
   engine: Engine,
   spec: Spec | undefined,
@@ -163,16 +167,19 @@ export async function findNodesLackingChange(
   return nodeIds;
 }
 
-/** What a configuration file has to take into account about an image. */
+/** The traits of an image that a configuration file has to take into account. */
 export interface ImageTraits {
   readonly server: ServerVersion;
   /** The files and folders of the modules that come with it. */
   readonly modulePaths: readonly string[];
-  /** The lines that load those which its entry point does not load. */
+  /** The lines that load the modules which its entry point does not load. */
   readonly moduleConf: string;
 }
 
-/** Adapts what we wrote for one image to another: its modules, and the permissions and settings that depend on the version. */
+/**
+ * Adapts a configuration file from one image to another: its modules, and the permissions and settings that depend on
+ * the version.
+ */
 export function adaptConfigToImage(
   conf: string,
   kind: 'data' | 'sentinel',

@@ -29,7 +29,10 @@ export async function runningImage(
     : id;
 }
 
-/** Says that a tag means another image than a topology runs under that name. @throws Failure, Cancelled */
+/**
+ * Returns a remark if a tag refers to another image than the one that the topology runs under that name.
+ * @throws Failure, Cancelled
+ */
 export async function movedTagRemarks(
   monitor: EngineAccess,
   topology: TopologySnapshot,

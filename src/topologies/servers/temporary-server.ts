@@ -18,7 +18,7 @@ import { serverTarget } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
 import { NotYet, waitUntil } from '../nodes/wait';
 
-/** Loading several gigabytes takes a while. In ms. */
+/** Loading several gigabytes takes a while. */
 export const DATA_LOAD_TIMEOUT_MS = 600_000;
 
 /** Until a server has logged this, whoever answers on its port may be another one, with other data. */
@@ -76,7 +76,7 @@ export async function startTemporaryServer(
     let hasFailed = false;
     const isReady = async (): Promise<true | NotYet> => {
       if (hasFailed || helper.hasEnded()) throw failure(helper.output());
-      // It is refused in the next round, because the cause follows the first line of a crash report.
+      // The failure is thrown in the next poll, because the cause follows the first line of a crash report.
       hasFailed = hasEnded();
       return READY_PATTERN.test(helper.output()) || new NotYet(`${name}: still loading`);
     };

@@ -27,7 +27,7 @@ export interface TrialServerOptions extends NodeInTopology {
 /** A temporary server exited instead of starting. */
 export class TrialExited extends Failure {}
 
-/** It also named a fault in its files. */
+/** A temporary server exited, and named a problem in its files. */
 export class TrialRejected extends TrialExited {}
 
 export const UNTESTED_CHANGE_MESSAGE = text(
@@ -37,8 +37,8 @@ export const UNTESTED_CHANGE_MESSAGE = text(
 export const trialPurpose = (topologyId: string): string => `trial-${topologyId}`;
 
 /**
- * Starts a temporary server the way a node would be started, with copies of its files, while `act` runs.
- * @throws Rejected, Failure, Cancelled; nothing is left behind
+ * Starts a temporary server the way a node would be started, with copies of its files, while `use` runs.
+ * @throws TrialRejected, Failure, Cancelled; nothing is left behind
  */
 export async function withTrialServer<T>(
   monitor: NodeControl,
@@ -112,7 +112,7 @@ export const TRIAL_OVERRIDDEN_DIRECTIVES: readonly string[] = [
 function trialFailure({ node, image, snapshot }: TrialServerOptions, output: string): Failure {
   const loadError = snapshotLoadFailure(node.name, image, output);
   const { why } = loadError;
-  // Without a complaint, it was killed, which says nothing about its files.
+  // Without an error message, the server was killed, which says nothing about its files.
   if (findStartupError(output) === undefined)
     return new TrialExited(UNTESTED_CHANGE_MESSAGE, {
       why,

@@ -9,10 +9,10 @@ import { settleAll } from '../nodes/wait';
 import type { CountedMove } from './count-keys';
 import type { MigrationNode, MigrationNodes } from './migration-node';
 
-/** A replica that has just connected counts once it has acknowledged, which it does every second. In ms. */
+/** A replica that has just connected counts once it has acknowledged, which it does every second. */
 const REPLICA_ACK_TIMEOUT_MS = 2500;
 
-/** What to do about each error with which a server rejects writes. */
+/** The advice for each error with which a server rejects writes. */
 const ADVICE_BY_ERROR_CODE: Readonly<Record<string, () => Text>> = {
   NOREPLICAS: () => text('Start or add a replica of this master, or lower its min-replicas-to-write.'),
   MISCONF: () => text('Check that its data folder exists, is writable and has free space.'),
@@ -33,8 +33,8 @@ end`;
 /**
  * Why a master rejects writes; undefined if it shows no sign of that.
  * @param side a source only deletes keys, which it also does when it is full
- * @param command one that the ACL must allow
- * @throws Failure if it does not respond
+ * @param command a command that the ACL must allow
+ * @throws Failure if the master does not respond
  */
 export async function probeWriteRefusal(
   { name, control }: MigrationNode,

@@ -17,7 +17,6 @@ import type { MigrationContext } from './migrate';
 import { MAX_RESENDS, type MigrationNode, type MigrationNodes, ownsAnySlot } from './migration-node';
 import { atomicBatchesOf, dropsRejectedKeys, parseMigrationTasks } from './plans/migration-method';
 
-/** How often servers are asked for the progress, in ms. */
 const POLL_INTERVAL_MS = 20;
 
 /** Slots that the servers move by themselves. Each part moves completely or not at all. */
@@ -170,10 +169,10 @@ async function withPauseIfMultiDatabase<T>(source: MigrationNode, run: () => Pro
   });
 }
 
-/** How often the handover is checked while a server takes its time to answer, in ms. */
+/** How often the handover is checked while a server takes its time to answer. */
 const GUARD_INTERVAL_MS = 100;
 
-/** Asks servers something, without leaving the handover unguarded while one of them is frozen. */
+/** Queries servers, without leaving the handover unguarded while one of them is frozen. */
 async function queryWithGuard<T>(guard: HandoverGuard, query: () => Promise<T>): Promise<T> {
   for (;;) {
     const { pauseCount } = guard;
@@ -329,7 +328,7 @@ export function createRedisJobs(
   });
 }
 
-/** After its source gives up a job, a target learns of it immediately or is disconnected. In ms. */
+/** After its source gives up a job, a target learns of it immediately or is disconnected. */
 const SETTLE_TIMEOUT_MS = 3000;
 
 /**
@@ -361,7 +360,7 @@ export function createValkeyJobs(nodes: MigrationNodes, moves: readonly CountedM
       },
       async readStates() {
         const allJobs = await listExports().catch((error: unknown) => {
-          // It has forgotten its jobs; see `outcome`.
+          // The source has forgotten its jobs; see `resolveJobState`.
           if (isLoading(error)) return [];
           throw error;
         });
@@ -379,7 +378,8 @@ export function createValkeyJobs(nodes: MigrationNodes, moves: readonly CountedM
       },
       async cancel(guard) {
         const cancel = async (): Promise<SlotJob[]> => {
-          // In one batch, so that no job advances in between. If all have ended, the next look tells how.
+          // The commands go in one batch, so that no job advances in between. If all jobs have ended, the next poll
+          // shows their outcome.
           const [jobs] = await source.control.batch(
             [
               ['CLUSTER', 'GETSLOTMIGRATIONS'],

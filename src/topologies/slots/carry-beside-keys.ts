@@ -1,4 +1,6 @@
-/** Gives masters the function libraries and search indexes of those whose slots or place they take. */
+/**
+ * Copies function libraries and search indexes to the masters that take over the slots or the place of another master.
+ */
 
 import { ownSlots } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
@@ -30,7 +32,7 @@ type NodeLookup = Pick<MigrationNodes, 'of'>;
 
 type CopyOperation = Pick<OperationContext, 'signal' | 'step' | 'proveLock' | 'acceptLoss'>;
 
-/** The coordinator of valkey-search announces its indexes about every 30 s (metadata_manager.cc). In ms. */
+/** The coordinator of valkey-search announces its indexes about every 30 s (metadata_manager.cc). */
 const INDEX_SPREAD_TIMEOUT_MS = 60_000;
 
 const readNodeData = (nodes: NodeLookup, id: string): Promise<NonKeyData> =>
@@ -90,8 +92,8 @@ export async function copyNonKeyData(
 }
 
 /**
- * Copies what a client has loaded since a migration began. A source that loses its last slot may become a replica, and
- * then drops its own libraries.
+ * Copies the libraries that a client has loaded since a migration began. A source that loses its last slot may become a
+ * replica, and then drops its own libraries.
  * @throws LossRefused, Failure, Cancelled, and connection errors
  */
 export async function recopyNonKeyData(
@@ -136,7 +138,8 @@ export async function waitForIndexes(
 }
 
 /**
- * Keeps what only masters without slots have, before they are removed. Other nodes among `leaving` are ignored.
+ * Preserves the libraries and indexes that only masters without slots have, before those are removed. Other nodes among
+ * `removedNodes` are ignored.
  * @param mode `check` only refuses losses
  * @returns remarks
  * @throws LossRefused, Failure, Cancelled, and connection errors

@@ -40,7 +40,8 @@ export async function checkNonKeyDataPreserved(
 }
 
 /**
- * Refuses the losses of moves that the user has not accepted, and then gives the targets what they need beside the keys.
+ * Refuses the losses of moves that the user has not accepted, and then gives the targets the function libraries and
+ * search indexes that they need.
  * @throws LossRefused, Failure, Cancelled
  */
 export async function prepareMoves(
@@ -72,7 +73,7 @@ async function refuseLosses(
  * The method for a move. A target with min-replicas-to-write rejects writes as soon as a replica fails, so it gets its
  * keys one by one if an atomic migration would drop them then. The exception is a move that only works atomically.
  * @param requestedMethod by default, atomic if all nodes involved support it
- * @returns `isForced` if it is not the method that was wanted or that the versions suggest
+ * @returns `isForced` if it is not the method that was requested or that the versions suggest
  * @throws Failure
  */
 export async function chooseSafeMethod(

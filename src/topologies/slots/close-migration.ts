@@ -120,7 +120,7 @@ async function closeOpenSlots(
   });
 }
 
-/** A restarted master usually hears of its replacement within a second. ms */
+/** A restarted master usually hears of its replacement within a second. */
 const STEP_DOWN_TIMEOUT_MS = 15_000;
 
 /** Queries the topology until no importing master is about to step down. @throws Failure, Cancelled */
@@ -347,7 +347,7 @@ async function returnLateKeys(
   await waitForGossip(owner, target, NEVER_ABORTED);
   await setSlotStates(target, [slot], { state: 'importing', peer: owner.clusterId });
   const keys = (await listSlotKeys(target, [slot], KEYS_PER_LISTING, size.bigBytes)).flatMap(allKeysIn);
-  // Any others are in a numbered database.
+  // Any other keys are in a numbered database.
   if (keys.length === 0) await assertOneDatabase(target);
   for (const key of keys) await migrateKeys(reverseTransfer, [key]);
 }

@@ -9,10 +9,10 @@ import { failWith } from '../nodes/node-handle';
 import { countKeysInSlots } from './count-keys';
 import { type MigrationNode, setSlotStates } from './migration-node';
 
-/** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. In ms. */
+/** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. */
 const MAX_CONFIRMATION_AGE_MS = 1000;
 
-/** The others keep a master marked as failed for twice the node timeout. In ms. */
+/** The other nodes keep a master marked as failed for twice the node timeout. */
 const RECOVERY_TIMEOUT_MS = 45_000;
 
 const TAKE_OVER_SCRIPT = `local now = redis.call('TIME')
@@ -60,7 +60,7 @@ export class SlotTakeover {
 
   /**
    * Whether no replica is about to replace the target. The source is asked, as the target would be the last to know.
-   * @throws Failure if one has
+   * @throws Failure if a replica has replaced it already
    */
   async #isUndisputed(): Promise<boolean> {
     const { source, target } = this;
@@ -108,7 +108,7 @@ async function runScript(
   return reply instanceof ServerError ? undefined : reply;
 }
 
-/** In ms. Our own clock stands in if the ACL forbids TIME, and then the script fails as well. */
+/** The server's time in ms. Our own clock stands in if the ACL forbids TIME, and then the script fails as well. */
 async function readServerTime(node: MigrationNode): Promise<number> {
   const reply = await sendCommand(node, ['TIME']);
   return Array.isArray(reply) ? Number(reply[0]) * 1000 + Number(reply[1]) / 1000 : Date.now();

@@ -18,10 +18,10 @@ import { parseMigrationTasks } from './plans/migration-method';
 
 const REPLY_TIMEOUT_MS = 5000;
 
-/** A handover takes a few ms. The source's own pause lasts for 2 s at least, and usually for 10 s. In ms. */
+/** A handover takes a few ms. The source's own pause lasts for 2 s at least, and usually for 10 s. */
 const STALL_TIMEOUT_MS = 300;
 
-/** How long clients are kept waiting for a target that may still take over, in ms. */
+/** How long clients are kept waiting for a target that may still take over. */
 const TAKEOVER_TIMEOUT_MS = 60_000;
 
 const NO_FAILOVER_SETTING = 'cluster-replica-no-failover';
@@ -49,7 +49,7 @@ export class WritesAtRisk extends Failure {
   }
 }
 
-/** The atomic migrations that a node takes part in, or has. @throws NoRoute, NoReply */
+/** The atomic migrations that a node takes part in, or has taken part in. @throws NoRoute, NoReply */
 export async function listMigrationJobs(
   connection: NodeConnection,
   side: 'EXPORT' | 'IMPORT',
@@ -120,7 +120,7 @@ export class HandoverGuard {
         await this.#awaitOutcome(handingOverJobs, heldReplicas);
         if (!isUnbroken())
           throw new WritesAtRisk(this.#source.name, 'the pause could not be renewed in time');
-        // Redis says so itself if its pause has ended.
+        // Redis itself reports if its pause has ended.
         if (!this.#source.replicatesSlots) await this.#readOwnJobs();
         for (const { name } of handingOverJobs) this.#ignoredJobNames.add(name);
       });
@@ -227,7 +227,10 @@ export class HandoverGuard {
 
 const PAUSE_TIMEOUT_SETTING = 'cluster-slot-migration-write-pause-timeout';
 
-/** The longer timeout protects writes, so it cannot wait longer than this for a slow engine to store its note. In ms. */
+/**
+ * Raising the server's pause timeout protects writes, so it waits at most this long for a slow engine to store the
+ * note.
+ */
 const NOTE_TIMEOUT_MS = 400;
 
 /**
@@ -265,7 +268,7 @@ async function withHandoverPaused(
     await runConfig('SET', PAUSE_TIMEOUT_SETTING, temporaryValue);
     await run(() => true);
   } finally {
-    // It is set back here, because there may be no note.
+    // The setting is restored here, because there may be no note.
     await using _ = (await pendingNote) ?? NO_CHANGES;
     await runConfig('SET', PAUSE_TIMEOUT_SETTING, previousValue);
   }
@@ -281,7 +284,7 @@ interface HeldReplica {
 const ignoreNoReply = <T>(reply: Promise<T>): Promise<T | undefined> =>
   reply.catch(ignoreErrors(isInstanceOf(NoReply, NoRoute)));
 
-/** If this process dies, clients wait for this long at most. In ms. */
+/** If this process dies, clients wait for this long at most. */
 const PAUSE_DURATION_MS = 8000;
 
 const RENEW_INTERVAL_MS = 1000;
@@ -295,9 +298,9 @@ const pauseRefCounts = new WeakMap<PausedNode, number>();
 export class PauseRefused extends Failure {}
 
 /**
- * Runs `act` while a master holds back the writes of its clients.
+ * Calls `run` while a master holds back the writes of its clients.
  * @param run gets a function that says whether the pause has lasted without a gap
- * @throws PauseRefused; Failure if the master does not respond; whatever `act` throws
+ * @throws PauseRefused; Failure if the master does not respond; whatever `run` throws
  */
 export async function withWritesPaused<T>(
   node: PausedNode,

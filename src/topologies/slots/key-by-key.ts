@@ -140,7 +140,7 @@ function drainedNode(
  */
 const mustEndByGossip = (drained: NodeSnapshot): boolean => replicatesSlots(drained);
 
-/** A target announces its new slots at once; a source that has not heard of them by then is told. In ms. */
+/** A target announces its new slots at once; a source that has not heard of them within this time is told. */
 const GOSSIP_TIMEOUT_MS = 2000;
 
 /**
@@ -172,7 +172,7 @@ export const KEYS_PER_LISTING = 1000;
 /** If a slot still has keys after this many lists, it will not become empty. */
 const MAX_LISTINGS = 10_000;
 
-/** What moving a batch of a transfer's slots needs. */
+/** The context for moving one batch of a transfer's slots. */
 interface BatchContext extends MigrationContext, SlotTransfer {
   readonly connections: MigrateConnections;
   readonly size: MigrateCallSizer;

@@ -16,7 +16,7 @@ import {
 } from './key-removals';
 import type { MigrationNode } from './migration-node';
 
-/** Batches share a reading of this age, in ms. An older one would explain more missing keys than it should. */
+/** Batches share a reading up to this age. An older one would explain more missing keys than it should. */
 const MAX_READING_AGE_MS = 200;
 
 /** Keys are gone, and neither clients nor expiry nor eviction account for them. */
@@ -30,7 +30,7 @@ export class KeysMissing extends Failure {
   }
 }
 
-/** What nodes had counted before keys were counted. */
+/** The removal counters of each node from before its keys were counted. */
 export type CountersByNode = ReadonlyMap<MigrationNode, RemovalCounters>;
 
 /** The keys that slots should have on a node. */

@@ -1,6 +1,6 @@
 /** How many keys clients, expiry and eviction can have removed from a server, from the counters in INFO. */
 
-/** What a server has counted since its start that can account for keys that are gone. */
+/** A server's counters, since its start, that can account for keys that are gone. */
 export interface RemovalCounters {
   readonly runId: string;
   /** Expired and evicted keys, and calls of commands that can remove one key. */
@@ -13,7 +13,7 @@ export interface RemovalCounters {
   readonly changes: number;
   /** Differs between two readings if a save may have reset `changes`. */
   readonly lastSave: string;
-  /** Writes that it rejected because of min-replicas-to-write. */
+  /** Writes that the server rejected because of min-replicas-to-write. */
   readonly rejectedWrites: number;
 }
 
@@ -74,8 +74,8 @@ const hadFlushOrReset = ([before, after]: CounterInterval): boolean =>
   after.keys < before.keys || after.deletions < before.deletions || after.flushes !== before.flushes;
 
 /**
- * The most of some missing keys that clients, expiry and eviction can have removed from some servers. A flush explains any
- * number, as does CONFIG RESETSTAT. A restart explains nothing.
+ * How many of the missing keys clients, expiry and eviction can have removed at most. A flush explains any number, as
+ * does CONFIG RESETSTAT. A restart explains nothing.
  * @param missing for each slot, how many keys it lacks
  */
 export function maxExplainedRemovals(

@@ -2,7 +2,7 @@ import { getOrCreate } from '../../core/model/util/collections';
 import { ServerError } from '../../core/redis/reply';
 import type { MigrationNode } from './migration-node';
 
-/** The server reads whole values to compute their digests. In ms. */
+/** The server reads whole values to compute their digests. */
 const RETRACT_TIMEOUT_MS = 20_000;
 
 /** A key that was to be sent, with a digest of its value at that time. */
@@ -73,7 +73,7 @@ export class KeysInDoubt {
       RETRACT_TIMEOUT_MS,
     );
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
-    // Others may have been noted in the meantime.
+    // More keys may have been recorded in the meantime.
     const newerKeys = this.#keys.get(entryKey)?.slice(keys.length) ?? [];
     if (newerKeys.length > 0) this.#keys.set(entryKey, newerKeys);
     else this.#keys.delete(entryKey);

@@ -8,10 +8,10 @@ import { wrapServerError } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import type { MigrationNode } from './migration-node';
 
-/** How late a message on the cluster bus may be before the operation gives up, in ms. */
+/** How late a message on the cluster bus may be before the operation gives up. */
 const GOSSIP_TIMEOUT_MS = 45_000;
 
-/** A message is dropped while its link is down, so it is repeated. In ms. */
+/** A message is dropped while its link is down, so it is repeated. */
 const PUBLISH_INTERVAL_MS = 250;
 
 /**
@@ -57,7 +57,7 @@ export async function waitForGossip(
 
 type WaitFor = (isDone: () => Promise<boolean>) => Promise<unknown>;
 
-/** What a node knows of another. `pingAt` is 0 unless a ping awaits its answer; times are in ms. */
+/** One node's view of its link to another. `pingAt` is 0 unless a ping awaits its answer; times are in ms. */
 async function readBusLink(
   { control }: MigrationNode,
   { clusterId }: MigrationNode,

@@ -26,7 +26,7 @@ end
 return {keys, big, rest}`;
 
 /**
- * Lists up to `most` keys of each slot.
+ * Lists up to `maxKeys` keys of each slot.
  * @param bigBytes keys that take more memory than this count as big
  * @param mayExpire false saves time if the node has no keys with an expiry
  * @throws Failure naming the node

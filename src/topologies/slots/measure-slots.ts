@@ -11,7 +11,7 @@ import type { MigrationNode } from './migration-node';
 /** Elements that are measured per collection. Measuring all would block the server for large ones. */
 const MEMORY_USAGE_SAMPLES = '100';
 
-/** What a server allocates after its start even without keys, mostly latency histograms. In bytes. */
+/** The memory that a server allocates after its start even without keys, mostly for latency histograms. */
 const IDLE_BYTES = 2 ** 20;
 
 /** The allocator rounds sizes up by at most this factor. Overhead beyond it is taken to be the same for each key. */

@@ -11,11 +11,10 @@ type Replies = readonly (BytesReply | ServerError)[];
 interface MigrateCall {
   /** Sent in one batch. */
   readonly commands: readonly RedisCommand[];
-  /** Number of keys they move. */
   readonly keys: number;
-  /** How long to wait for the replies, in ms. */
+  /** How long to wait for the replies. */
   readonly timeoutMs: number;
-  /** Called when its turn comes: whether to skip the call. */
+  /** Is called when the call's turn comes. */
   readonly shouldSkip: () => boolean;
 }
 

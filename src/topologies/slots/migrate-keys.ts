@@ -10,13 +10,13 @@ import type { MigrateConnections } from './migrate-connections';
 import type { MigrationNode } from './migration-node';
 import { classifyMigrateError } from './plans/migration-method';
 
-/** How long a source may wait for a silent target, in ms. It serves no clients in the meantime. */
+/** How long a source may wait for a silent target. It serves no clients in the meantime. */
 const TARGET_TIMEOUT_MS = 500;
 
-/** The same for a big value, which is sent and restored in one piece. */
+/** A big value is sent and restored in one piece, so the source has to wait longer. */
 const BIG_KEY_TARGET_TIMEOUT_MS = 20_000;
 
-/** Added to the time that the source waits for the replies of the target. In ms. */
+/** Added to the time that the source waits for the replies of the target. */
 const MIGRATE_REPLY_GRACE_MS = 15_000;
 
 /** Source and target of the keys of one slot, with everything needed to move them. */
@@ -158,21 +158,19 @@ function sendFailure(
   );
 }
 
-/** A source that waits for a silent target serves no clients, so it pauses before trying again. In ms. */
+/** A source that waits for a silent target serves no clients, so it pauses before trying again. */
 const RETRY_DELAY_MS = 400;
 
 /** How many failed trials end the migration when the target responds to us but not to the source. */
 const MAX_TRIALS = 4;
 
-/** How long a target may be unreachable before the migration ends, in ms. */
+/** How long a target may be unreachable before the migration ends. */
 const UNREACHABLE_TIMEOUT_MS = 4000;
 
-/**
- * A silent target may recover: its machine was asleep, it is loading its data, or it has lost the other nodes. In ms.
- */
+/** A silent target may recover: its machine was asleep, it is loading its data, or it has lost the other nodes. */
 const RECOVERY_TIMEOUT_MS = 20_000;
 
-/** Long, because the reply arrives as soon as the target recovers. In ms. */
+/** The timeout is long, because the reply arrives as soon as the target recovers. */
 const PING_TIMEOUT_MS = 5000;
 
 const PING_TOLERANCE_MS = 100;
@@ -211,7 +209,7 @@ export class CircuitBreaker {
       try {
         const sentAt = performance.now();
         await control.run(['PING'], PING_TIMEOUT_MS);
-        // It kept us waiting too, so the trials so far say nothing about the way from the source.
+        // The target kept us waiting too, so the trials so far say nothing about the network path from the source.
         if (performance.now() - sentAt > PING_TOLERANCE_MS) this.#trials = 0;
         return true;
       } catch (error) {
@@ -244,7 +242,7 @@ export class CircuitBreaker {
   }
 }
 
-/** The server reads the whole value to compute its digest. In ms. */
+/** The server reads the whole value to compute its digest. */
 const DIGEST_TIMEOUT_MS = 20_000;
 
 /**

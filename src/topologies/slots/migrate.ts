@@ -37,10 +37,9 @@ import { MigrationMemoryGuard } from './migration-room';
 import type { MoveEnds } from './plans/migration-method';
 import { describeUnconfirmedMove, movesOfSlots } from './plans/moves';
 
-/** How often progress is reported, in ms. */
 const PROGRESS_INTERVAL_MS = 250;
 
-/** Within a few pings every node knows a slot's new owner. In ms. */
+/** Within a few pings every node knows a slot's new owner. */
 const AGREEMENT_TIMEOUT_MS = 10_000;
 
 export interface MigrationContext extends Task {
@@ -69,8 +68,8 @@ interface MigrationSize {
 /**
  * Runs a migration of a topology, one at a time. Progress is reported four times a second, and its own connections are
  * closed at the end. Returns once the new owners, the keys and the evictions have been read back.
- * @param moveSlots moves the slots; returns the longest time that it blocked a source, in ms, or undefined if the servers
- *   moved them by themselves
+ * @param moveSlots returns the longest time that it blocked a source, in ms, or undefined if the servers moved the
+ * slots by themselves
  * @throws Failure, which says how many slots are still open
  */
 export function runMigration(
@@ -220,7 +219,7 @@ async function checkEvictions({ room, counter }: MigrationState): Promise<Text[]
   );
 }
 
-/** Period over which rates are averaged, in ms. */
+/** The period over which rates are averaged. */
 const RATE_WINDOW_DURATION_MS = 3000;
 
 /** More remarks would be noise. */
@@ -261,7 +260,7 @@ class MigrationCounter {
     this.#openMoves.set(key, move);
   }
 
-  /** Slots that are no longer in progress. @param hasMoved whether the target owns them now */
+  /** Marks slots as no longer in progress. @param hasMoved whether the target owns them now */
   end(from: string, to: string, slots: readonly number[], hasMoved: boolean): void {
     const move = this.#openMoves.get(`${from} ${to}`);
     for (const slot of slots) move?.slots.delete(slot);
@@ -316,7 +315,10 @@ class MigrationCounter {
       .map(({ from, to, slots }) => ({ from, to, slots: toSlotRanges(slots) }));
   }
 
-  /** Notes the keys done by now. @returns how many have moved since the oldest note in the window, and in what time */
+  /**
+   * Adds a sample of the keys done by now.
+   * @returns how many have moved since the oldest sample in the window, and in what time
+   */
   #sample(): { keys: number; ms: number } {
     const last = { at: this.now(), keys: this.keysDone };
     this.#samples.push(last);

@@ -47,11 +47,11 @@ export interface MigrationNode {
   readonly replicatesSlots: boolean;
   /** Whether it owned slots when the migration began. */
   readonly hadSlots: boolean;
-  /** For a further connection. */
+  /** The target for opening a further connection. */
   readonly connectionTarget: ServerTarget;
   /** For calls that move keys, one at a time per connection. */
   readonly migrateConnections: readonly NodeConnection[];
-  /** For everything else. */
+  /** The connections for all other commands. */
   readonly controlConnections: readonly NodeConnection[];
   readonly control: NodeConnection;
   /** Through the engine, so that the server sees a local client; undefined when that is not possible. */
@@ -261,7 +261,7 @@ export async function ownsAnySlot(
   return slots.some((slot) => includesSlot(ownedSlots, slot));
 }
 
-/** For {@link countMoves}, before a migration has connections of its own. */
+/** For {@link countKeysOfMoves}, before a migration has connections of its own. */
 export const ownerLookupViaMonitor =
   (monitor: ServerAccess, { nodes }: TopologySnapshot) =>
   async (id: string) => ({

@@ -21,7 +21,7 @@ import { type CountedMove, totalKeysOf } from './count-keys';
 import { measureSlots } from './measure-slots';
 import type { MigrationNodes } from './migration-node';
 
-/** How often the progress of measuring is reported, in ms. */
+/** How often the progress of measuring is reported. */
 const PROGRESS_INTERVAL_MS = 1000;
 
 /** Checks that targets have room before keys move, and finds out afterwards whether any node evicted keys. */
@@ -78,7 +78,7 @@ export class MigrationMemoryGuard {
   }
 
   /**
-   * What memory limits have cost since {@link assertRoomFor}.
+   * The losses that memory limits have caused since {@link assertRoomFor}.
    * @returns `unexpected` if a target is full, or evicted keys and is no cache, and the user had not accepted that
    * @throws NoRoute, NoReply, ServerError
    */

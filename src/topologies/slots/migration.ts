@@ -72,7 +72,7 @@ export const undoOpenMigration = createCloseUseCase(undoMigration, (name) =>
   text('Undoing the migration in {0}', name),
 );
 
-/** Runs a migration and reports its outcome to the dashboard and the timeline. @throws what `act` throws */
+/** Runs a migration and reports its outcome to the dashboard and the activity. @throws what `action` throws */
 function runWithReporting(
   app: Application,
   topology: TopologySnapshot,
@@ -137,7 +137,7 @@ export interface ReshardOutcome extends Omit<MigrationResult, 'method'> {
 }
 
 export interface ReshardProposal extends Proposal<ReshardOutcome> {
-  /** What the move would cost. Finding out takes time, so it is not among the remarks. @throws Failure */
+  /** Estimates what the move would cost. That takes time, so it is not among the remarks. @throws Failure */
   estimate(): Promise<Text[]>;
 }
 
@@ -169,7 +169,7 @@ export function proposeReshard(
 }
 
 /**
- * The same for moves that the user has chosen.
+ * Like {@link proposeReshard}, for moves that the user has chosen.
  * @param options `shownRanges`: how many ranges of slots a line names
  */
 export function proposeMoves(

@@ -18,7 +18,7 @@ import { ownerLookupViaMonitor } from './migration-node';
 import { movesProblem } from './plans/moves';
 import type { NonKeyDataPlan } from './plans/plan-carrying';
 
-/** Default limit for how long one call may block a source, in ms. */
+/** The default limit for how long one call may block a source. */
 export const DEFAULT_BLOCK_BUDGET_MS = 20;
 
 export interface MoveOptions {

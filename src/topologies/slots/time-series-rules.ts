@@ -52,7 +52,7 @@ export async function describeCompactionRuleLoss(
   return [];
 }
 
-/** The same for one slot that a node imports, without a scan of all its keys. */
+/** Like {@link describeCompactionRuleLoss}, for one slot that a node imports, without a scan of all its keys. */
 export async function describeRuleLossOfSlot(node: MigrationNode, slot: number): Promise<Text[]> {
   const server = toNamedConnection(node);
   if (!(await hasTimeSeriesModule(server))) return [];

@@ -12,7 +12,7 @@ import { settleAll, waitWithProgress } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../servers/temporary-server';
 import { nodeIdsInSameContainers, shardsOf } from './newest-copy/find-shards';
 
-/** A replica tries to connect once a second, and an attempt at the address of a stopped container takes three. In ms. */
+/** A replica tries to connect once a second, and an attempt at the address of a stopped container takes three. */
 const CONNECT_TIMEOUT_MS = 10_000;
 
 const NO_REPLY_TIMEOUT_MS = 60_000;

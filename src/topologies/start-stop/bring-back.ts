@@ -12,12 +12,11 @@ import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-return';
 type StartContainers = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
 
 /**
- * The counterpart of take-down.ts, and the one way in which nodes that are stopped, paused or cut off become reachable again. It
- * follows the steps of topologies/start-stop/newest-copy, and lets no client write to a node before that has its role. The
- * caller has the topology's lock, or else gives `withLock`.
- *
- * Without the lock, it looks first, and takes the lock only to change other nodes than these. Under the lock it looks again,
- * since any other operation may have run in between.
+ * The counterpart of take-down.ts, and the one way in which nodes that are stopped, paused or cut off become reachable
+ * again. It follows the steps of topologies/start-stop/newest-copy, and lets no client write to a node before that node
+ * has its role. The caller has the topology's lock, or else gives `withLock`.
+ * Without the lock, it checks first, and takes the lock only to change other nodes than these. Under the lock it checks
+ * again, since any other operation may have run in between.
  * @throws LossRefused, Failure, Cancelled
  */
 export async function bringNodesBack(
@@ -54,7 +53,10 @@ export async function bringNodesBack(
   return runStarters(monitor, starters, nodeIds, operation, start);
 }
 
-/** Without the lock, each return must have answered `needsLock` with false, which plans it. @throws LossRefused, Failure, Cancelled */
+/**
+ * Without the lock, each starter must have answered `needsLock` with false, which plans it.
+ * @throws LossRefused, Failure, Cancelled
+ */
 async function runStarters(
   monitor: NodeControl,
   starters: readonly TopologyStarter[],

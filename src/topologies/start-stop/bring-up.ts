@@ -35,7 +35,7 @@ import { startNodes, stopAndRebuild } from './lifecycle';
 import { resumeSentinels } from './misled-sentinels';
 import { releaseHolds } from './release-holds';
 
-/** Restarted servers load their data, and replicas reconnect. In ms. */
+/** Restarted servers load their data, and replicas reconnect. */
 const READY_TIMEOUT_MS = 60_000;
 
 interface BringUpOptions {

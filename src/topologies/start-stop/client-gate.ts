@@ -16,7 +16,7 @@ import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { endIsolation, isolateContainer } from './isolation';
 import { readFreezeRecord, readNodeStartup } from './newest-copy/read-member';
 
-/** A cluster node hears of its successor with the first message from any other node. In ms. */
+/** A cluster node hears of its successor with the first message from any other node. */
 const DEMOTION_TIMEOUT_MS = 15_000;
 
 /** The built-in engine's substitute for a start without networks (built-in-engine/server-address.ts). */
@@ -46,7 +46,10 @@ export class ClientGate {
     private readonly nodes: readonly NodeSnapshot[],
   ) {}
 
-  /** Reads what we recorded when we paused nodes, and ends what an interrupted start has left. @throws Failure */
+  /**
+   * Reads the records of the nodes that we have paused, and ends the isolation that an interrupted start has left.
+   * @throws Failure
+   */
   async prepare(): Promise<void> {
     const engine = await this.monitor.connect();
     const stoppedNodes =
@@ -67,7 +70,7 @@ export class ClientGate {
     return this.#freezes.has(nodeId) || this.#isolatedIds.has(nodeId);
   }
 
-  /** Runs before a stopped node starts as a master that it must not be. @throws Failure */
+  /** Isolates a stopped node that would wrongly start as a master. Call it before the start. @throws Failure */
   async isolate(node: NodeSnapshot): Promise<void> {
     const { monitor, topology } = this;
     const engine = await monitor.connect();

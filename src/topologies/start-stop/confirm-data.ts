@@ -14,11 +14,10 @@ import { type DataVerdict, infoHasReached, judgeRestart, positionFromInfo } from
 /** A master just before it stopped. */
 export interface MasterStateAtStop {
   readonly info: Info;
-  /** Whether it is certain that it accepted no write after that. */
+  /** Whether it is certain that the master accepted no write after that. */
   readonly wasPaused: boolean;
   /** The replicas that had all its writes. */
   readonly syncedReplicas: readonly NodeSnapshot[];
-  /** Ids of the nodes that were masters beside it. */
   readonly otherMasterIds: readonly string[];
 }
 
@@ -26,7 +25,8 @@ export interface MasterStateAtStop {
 export class DataNotLoaded extends Failure {}
 
 /**
- * Checks that a master that has been started again, or the replica that has replaced it, has what it had.
+ * Checks that a master that has been started again, or the replica that has replaced it, has all the data from before
+ * the stop.
  * @returns a remark if it was replaced, or if that could not be checked
  * @throws DataNotLoaded, Failure, Cancelled
  */
@@ -46,7 +46,7 @@ export async function verifyDataAfterRestart(
     const successor =
       topology.nodes.find((one) => syncedIds.includes(one.id) && observedRole(one) === 'master') ??
       (shard?.master?.id === node.id ? undefined : shard?.master);
-    // It was a second master, and its start has compared it with the one that it now follows.
+    // The node was a second master, and its start has compared it with the master that it now follows.
     if (
       successor &&
       stateAtStop.otherMasterIds.includes(successor.id) &&

@@ -14,7 +14,7 @@ import { isBeforePromotion } from '../failover/sentinel-reset';
 import type { Task } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 
-/** By then sentinels have completed or abandoned a failover that is in progress. In ms. */
+/** Within this time, sentinels complete or abandon a failover that is in progress. */
 export const SENTINEL_FAILOVER_TIMEOUT_MS = 60_000;
 
 /** TILT mode may last for as long as the master is down. suspended-failover.ts cancels such a failover afterwards. */
@@ -29,7 +29,7 @@ const findActivelyFailingOverSentinel = (currentTopology: TopologySnapshot): str
     nodes: currentTopology.nodes.filter((node) => !hasSuspendedFailover(node)),
   });
 
-/** Sentinels that can reach a new master have done so by then. In ms. */
+/** Sentinels that can reach a new master have connected to it within this time. */
 const SENTINEL_CONNECT_GRACE_MS = 3000;
 
 /**
@@ -81,7 +81,9 @@ export const isDownLongerThanHold = (topology: TopologySnapshot): boolean =>
     ({ view }) => (view.downForMs ?? 0) > Number(HOLD_VALUES['down-after-milliseconds']) / 2,
   );
 
-/** A replica stands for election within a second of its master's failure, and a second later for each better replica. In ms. */
+/**
+ * A replica stands for election within a second of its master's failure, and a second later for each better replica.
+ */
 const ELECTION_TIMEOUT_MS = 4000;
 
 /**
@@ -103,7 +105,10 @@ export async function waitForClusterElection(task: Task, nodeIds: readonly strin
   await waitWhile(async () => isElecting(await monitor.query(topology.id)), pollOptions);
 }
 
-/** The running replicas of those of these cluster nodes that are paused or cut off. Such a master is writable at once. */
+/**
+ * The running replicas of the given cluster masters that are paused or cut off. Such a master is writable at once when
+ * it returns.
+ */
 export const replicasOfAbsentMasters = (
   currentTopology: TopologySnapshot,
   nodeIds: readonly string[],

@@ -26,7 +26,10 @@ import { WriteBlocks } from '../nodes/write-blocks';
 import { hasBeenMaster, inspectNode, withInfoReply } from './newest-copy/read-member';
 import { masterRefForSentinels } from './roles-at-start';
 
-/** What to send to a node as soon as it responds. It is repeated while the node loads its data, and may return a warning. */
+/**
+ * An action to run on a node as soon as it responds. It is repeated while the node loads its data, and may return a
+ * warning.
+ */
 export type AfterStartAction = readonly [nodeId: string, act: () => Promise<Text | undefined>];
 
 export const roleNotSetMessage = (name: string): Text =>
@@ -34,13 +37,13 @@ export const roleNotSetMessage = (name: string): Text =>
 
 interface FollowTask extends Task {
   readonly node: NodeSnapshot;
-  /** For a node that is paused or cut off: the reply by which its data was judged. */
+  /** For a node that is paused or cut off: the INFO reply by which its data was judged. */
   readonly judged?: Info | undefined;
-  /** Its data has to be backed up, which is possible only once it runs. */
+  /** Whether the node's data has to be backed up, which is possible only once it runs. */
   readonly needsBackup?: boolean;
 }
 
-/** @returns nothing if its configuration file now says so @throws Failure */
+/** @returns no action if the node's configuration file now names the master @throws Failure */
 export async function prepareToFollow(task: FollowTask, master: NodeSnapshot): Promise<AfterStartAction[]> {
   const { monitor, topology, operation, node, judged, needsBackup = false } = task;
   // The files of discovered topologies are the user's.

@@ -21,13 +21,16 @@ import { isExpectedError, type NodeInTopology } from '../nodes/node-handle';
 import { failsOverByItself } from './holds';
 import { shardsOf } from './newest-copy/find-shards';
 
-/** If the server is not frozen within this time, as when our process has died, its writes resume. In ms. */
+/** If the server is not frozen within this time, as when our process has died, its writes resume. */
 const FREEZE_TIMEOUT_MS = 2000;
 
-/** How long writes still wait after it has woken up. That is our time to reach it, and the price of `docker unpause`. In ms. */
+/**
+ * How long writes still wait after the server has woken up. That is our time to reach it, and the price of `docker
+ * unpause`.
+ */
 const WAKE_PAUSE_DURATION_MS = 2000;
 
-/** A server measures a pause by the clock, which goes on while it is frozen. In ms. */
+/** A server measures a pause by the clock, which goes on while it is frozen. */
 const INDEFINITE_PAUSE_DURATION_MS = 365 * 24 * 3600 * 1000;
 
 /** WAIT for more replicas than there are blocks until its timeout, and the commands after it run only then. */
@@ -37,7 +40,9 @@ const RESUME_AFTER_WAKING_COMMANDS = [
   ...pauseCommands('pause', WAKE_PAUSE_DURATION_MS),
 ];
 
-/** A server drops the commands of a blocked client that has left, so the connection outlives our process by this. In s. */
+/**
+ * A server drops the commands of a blocked client that has left, so the connection outlives our process by this time.
+ */
 const LINGER_SECONDS = 4;
 
 /**

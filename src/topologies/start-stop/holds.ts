@@ -23,7 +23,7 @@ import { isServerRequestError, type Task } from '../nodes/node-handle';
 import { readHoldSetting } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
 
-/** Sentinels choose a replica by replies that are at most this old (sentinel.c, sentinelSendPeriodicCommands). ms */
+/** Sentinels choose a replica by replies that are at most this old (sentinel.c, sentinelSendPeriodicCommands). */
 export const SENTINEL_NOTICE_DELAY_MS = 1500;
 
 /** Whether anything but the user promotes replicas in a topology. */
@@ -117,7 +117,7 @@ export async function holdAtStart({ monitor, topology }: Task, node: NodeSnapsho
 
 /** For an operation that holds cluster replicas back by itself, so that `status` shows them if its process dies. */
 export interface HoldRecords {
-  /** Neither rejects: the hold matters more than its record. */
+  /** Neither method rejects: the hold matters more than its record. */
   add(nodeId: string, previousValue: string): Promise<void>;
   remove(nodeId: string): Promise<void>;
 }

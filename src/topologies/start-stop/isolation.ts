@@ -52,7 +52,10 @@ interface ExtraEndpointSettings {
   readonly GwPriority?: number;
 }
 
-/** Gives these containers back the networks that {@link isolateContainer} took, in whichever process. @throws Failure */
+/**
+ * Gives these containers back the networks that {@link isolateContainer} took, in whichever process.
+ * @throws Failure
+ */
 export async function endIsolation(engine: Engine, containerIds: readonly string[]): Promise<void> {
   for (const record of containerIds.length > 0 ? await readAbsences(engine) : []) {
     if (record.kind !== 'isolation' || !containerIds.includes(record.container)) continue;

@@ -14,7 +14,7 @@ import { releaseHolds } from './release-holds';
 
 /**
  * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.
- * @param wakingNodeIds ids of nodes that are about to be woken. If given, only a pause of one of those is ended
+ * @param wakingNodeIds the nodes that are about to be woken. If given, only a pause of one of those is ended
  * @throws LossRefused, Failure, Cancelled
  */
 export async function resumeLeftoverSentinelPauses(
@@ -62,5 +62,5 @@ export async function releaseLeftoverHolds(
   ).catch(noRemarksIfBusy);
 }
 
-/** By then sentinels and cluster nodes have noticed that a master is back. In ms. */
+/** Within this time, sentinels and cluster nodes notice that a master is back. */
 const MASTER_RETURN_TIMEOUT_MS = 3000;

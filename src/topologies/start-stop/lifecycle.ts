@@ -64,7 +64,6 @@ type ContainerAction = (engine: Engine, containerId: string, signal: AbortSignal
 
 const idsOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ id }) => id);
 
-/** The nodes that still exist. */
 const existingNodesOf = ({ store }: TopologyReader, ids: readonly string[]): NodeSnapshot[] =>
   ids.flatMap((id) => store.findNode(id)?.node ?? []);
 
@@ -78,7 +77,7 @@ function describeCompleted(
   return names.length > 0 ? [describe(nameList(names))] : [];
 }
 
-/** Applies `act` to the containers of several nodes, once per container. Nodes that no longer exist are skipped. */
+/** Applies `action` to the containers of several nodes, once per container. Nodes that no longer exist are skipped. */
 async function forEachContainer(
   monitor: NodeControl,
   nodeIds: readonly string[],
@@ -105,7 +104,8 @@ async function forEachContainer(
 
 /**
  * Starts the nodes' containers and returns once the engine has started them. A master that would come back with less
- * data than its replicas is started as a replica. What they need and was removed is created again.
+ * data than its replicas is started as a replica. Removed containers and networks that the nodes need are created
+ * again.
  * @throws Failure, Cancelled
  */
 export async function startNodes(
@@ -195,7 +195,9 @@ export async function stopAndRebuild(task: Task<Provisioner>, suggestedImage?: s
   await rebuildTopology(task, suggestedImage);
 }
 
-/** Docker lists a container as running for up to a second after it has exited (core/monitor/listing/container-exits.ts). ms */
+/**
+ * Docker lists a container as running for up to a second after it has exited (core/monitor/listing/container-exits.ts).
+ */
 const LISTING_TIMEOUT_MS = 20_000;
 
 /** Those of the nodes that are not running, once the engine's list has caught up. @throws Failure, Cancelled */
@@ -228,10 +230,10 @@ export interface StopNodesOptions {
   readonly mayLoseData?: readonly string[];
 }
 
-/** An election, and the other replicas' change to the new master, take this much longer than noticing the failure. ms */
+/** An election, and the other replicas' change to the new master, take this much longer than noticing the failure. */
 const ELECTION_GRACE_MS = 15_000;
 
-/** Nobody wants to wait longer for a stop. `status` then shows the replica that is still held back. ms */
+/** Nobody wants to wait longer for a stop. `status` then shows the replica that is still held back. */
 const FAILOVER_TIMEOUT_MS = 60_000;
 
 /**
@@ -303,7 +305,7 @@ export async function stopNodes(
     );
     throw addChangesToFailure(error, completedChanges);
   }
-  // What follows goes by the engine's list.
+  // The following steps rely on the engine's container list.
   await findStoppedNodeIds(monitor, alsoDown, NEVER_ABORTED);
   for (const topology of topologiesWithNodes(monitor, alsoDown)) {
     await recordStoppedTopology(await monitor.connect(), topology);

@@ -1,4 +1,4 @@
-/** What INFO says about the data of a master, before it stops and after it or a successor is back. */
+/** Interprets what INFO says about the data of a master, before it stops and after it or a successor is back. */
 
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { type Info, keyCountIn, sumOverDatabases } from '../../core/model/parse/info';
@@ -43,7 +43,7 @@ export type DataVerdict =
  * or when keys expire or are evicted, so a busy cache raises no alarm.
  * @param infoBefore INFO from just before it stopped
  * @param infoAfter INFO ALL from when it has loaded its data
- * @param wasPaused whether it accepted no write between `before` and its stop
+ * @param wasPaused whether it accepted no write between `infoBefore` and its stop
  */
 export function judgeRestart(infoBefore: Info, infoAfter: Info, wasPaused: boolean): DataVerdict {
   const checks =
@@ -115,7 +115,7 @@ const checkPresentKeys: DataCheck = (infoBefore, infoAfter) => {
   );
 };
 
-/** How long writes are held while a container stops, which may take 30 s. ms */
+/** How long writes are paused while a container stops, which may take 30 s. */
 export const STOP_PAUSE_DURATION_MS = 40_000;
 
 /** How to hold writes on a server that is about to be stopped; undefined if it is not a master or cannot hold them. */

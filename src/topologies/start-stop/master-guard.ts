@@ -30,13 +30,16 @@ import { ShardReader } from './newest-copy/shard-reader';
 import { StoppingServer } from './quiet-server';
 import { failureDetectionMs, knowsOpenSlots } from './succession';
 
-/** How long replicas may take to catch up while clients write, in ms: if the master comes back, and if one has to replace it. */
+/**
+ * How long replicas may take to catch up while clients write. The short timeout applies if the master comes back, the
+ * long one if a replica has to replace it.
+ */
 const SHORT_CATCH_UP_TIMEOUT_MS = 2000;
 const LONG_CATCH_UP_TIMEOUT_MS = 20_000;
-/** The same while writes are paused. */
+/** How long replicas may take to catch up while writes are paused. */
 const PAUSED_CATCH_UP_TIMEOUT_MS = 1000;
 
-/** Sentinels that wait this long do not notice a pause that is no longer renewed, ms. */
+/** Sentinels that wait this long do not notice a pause that is no longer renewed. */
 const MIN_SAFE_DOWN_AFTER_MS = WRITE_PAUSE_DURATION_MS * 1.5;
 
 /** Sees to it that no write of one master is lost while it is down. See take-down.ts for the order of the steps. */
@@ -50,7 +53,10 @@ export class MasterGuard {
   #isPostponed = false;
   #plan: ShardActionPlan = { steps: [], losses: [] };
   #stateAtStop: MasterStateAtStop | undefined;
-  /** Its replication offset just before it saved. Its pings to replicas raise that even while writes are paused. */
+  /**
+   * The master's replication offset just before it saved. Its pings to replicas raise that even while writes are
+   * paused.
+   */
   #savedOffset: string | undefined;
 
   constructor(
@@ -66,7 +72,7 @@ export class MasterGuard {
     this.#replicas = shard.nodes.filter((one) => observedRole(one) !== 'master');
   }
 
-  /** What it had when it stopped; undefined if it keeps nothing, or has not stopped. */
+  /** The master's state when it stopped; undefined if it keeps no data, or has not stopped. */
   get stateAtStop(): MasterStateAtStop | undefined {
     return this.#stateAtStop;
   }
@@ -81,12 +87,15 @@ export class MasterGuard {
     const remainingReplicas = this.#replicas.filter((replica) => this.#staysUp(replica));
     const isAnyLeft = this.topology.nodes.some((one) => hasProcess(one) && this.#staysUp(one));
     const isStuck = failsOverByItself(this.topology) && remainingReplicas.length > 0 && isAnyLeft;
-    // Those that respond are held back, which the result says.
+    // Replicas that respond are held back, which the result reports.
     if (!isStuck || this.#successors().length > 0 || remainingReplicas.some(observedRole)) return undefined;
     return text('No replica of {0} is responding, so no failover follows', this.node.name);
   }
 
-  /** Leaves it with paused writes, and with no replica that could be promoted without them. @throws Failure, Cancelled */
+  /**
+   * Leaves the master with paused writes, and with no replica that could be promoted without those writes.
+   * @throws Failure, Cancelled
+   */
   async prepare(): Promise<void> {
     const { monitor, topology, node, policy, operation } = this;
     this.#keepsData = policy.saves || (await this.#reader.keepsData(node));
@@ -109,7 +118,7 @@ export class MasterGuard {
     if (policy.saves) await this.#save();
   }
 
-  /** The last step before it is stopped. @throws Failure, Cancelled */
+  /** The last step before the master is stopped. @throws Failure, Cancelled */
   async beforeStop(): Promise<void> {
     const wasPaused = this.#server.isPaused;
     let info = await this.#server.info();
@@ -133,7 +142,6 @@ export class MasterGuard {
       };
   }
 
-  /** Call as soon as it has stopped. */
   onStopped(): void {
     this.#stateAtStop &&= { ...this.#stateAtStop, wasPaused: this.#server.isPaused };
     this.#server.close();
@@ -176,7 +184,7 @@ export class MasterGuard {
     return master && master.id !== node.id ? newMasterRef(latestTopology, master) : undefined;
   }
 
-  /** The replicas that could replace it without a loss. */
+  /** The replicas that could replace the master without a loss. */
   #successors(): NodeSnapshot[] {
     return this.#nodesWithStep('trust').filter(
       (replica) => this.#staysUp(replica) && this.#knowsSlots(replica),
@@ -223,7 +231,7 @@ export class MasterGuard {
     return stepsOfKind(this.#plan.steps, kind).map(({ node }) => this.#reader.node(node));
   }
 
-  /** @returns the loss that is possible because it cannot be held */
+  /** @returns the loss that is possible if the replica cannot be held */
   async #hold(replica: NodeSnapshot): Promise<Text[]> {
     const { monitor, topology, node, operation } = this;
     this.#heldIds.add(replica.id);
@@ -271,7 +279,7 @@ export class MasterGuard {
     refuseLoss(operation, [loss], text('It is still running. Back up its data, or let a replica catch up.'));
   }
 
-  /** Keeps what neither its files nor its log will show. */
+  /** Records the facts that neither the master's files nor its log will show. */
   async #writeStopRecord(info: Info): Promise<void> {
     const { monitor, topology, node, operation } = this;
     const abandonedNodes = this.#nodesWithStep('giveUp');
@@ -316,11 +324,17 @@ export class MasterGuard {
 
 /** How one way of taking a server down differs from the others. Nodes are given by id. */
 export interface TakeDownPolicy {
-  /** It is started again at once, so the sentinels wait for it. Otherwise they are meant to replace a master. */
+  /**
+   * Whether the server is started again at once, so that the sentinels wait for it. Otherwise they are meant to replace
+   * a master.
+   */
   readonly comesBack: boolean;
-  /** It is the fault of a drill, so the sentinels are left to fail over. */
+  /** Whether this is the fault of a drill, so that the sentinels are left to fail over. */
   readonly isFault?: boolean | undefined;
-  /** It writes a snapshot first, whatever its settings are, because its next container gets a copy of its files. */
+  /**
+   * Whether the server writes a snapshot first, whatever its settings are, because its next container gets a copy of
+   * its files.
+   */
   readonly saves?: boolean;
   /** The nodes that this operation takes down too, now or later. */
   readonly alsoDown?: readonly string[];

@@ -43,7 +43,7 @@ import {
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { WriteBlocks } from '../nodes/write-blocks';
 
-/** A DNS lookup that hangs ends within this time. In ms. */
+/** A DNS lookup that hangs ends within this time. */
 const SENTINEL_REPLY_TIMEOUT_MS = 30_000;
 
 const runningSentinels = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
@@ -169,10 +169,10 @@ export async function informSentinels(task: Task, master: NodeSnapshot): Promise
 }
 
 /**
- * Ends a pause that its own operation could not end.
- * Makes an old master that has started meanwhile a replica, and then unpauses the sentinels. If it is unclear which master
- * has the newer data, they stay paused, with a remark. The caller has the topology's lock.
- * @param wakingNodeIds ids of nodes that the user is about to wake. For those, staying paused is a refusal instead
+ * Ends a pause that its own operation could not end. Makes an old master that has started meanwhile a replica, and then
+ * unpauses the sentinels. If it is unclear which master has the newer data, they stay paused, with a remark. The caller
+ * has the topology's lock.
+ * @param wakingNodeIds the nodes that the user is about to wake. For those, staying paused is a refusal instead
  * @throws LossRefused, Failure, Cancelled
  */
 export async function resumeSentinels(
@@ -208,7 +208,7 @@ async function endSentinelPause(
   const master = topology.nodes.find(({ container }) => container?.id === pause.master);
   const followedMaster =
     master && observedRole(master) === 'replica' ? masterOf(master, topology) : undefined;
-  // If the new master follows one of them, somebody has already chosen that one.
+  // If the new master follows a restarted node, somebody has already chosen that node as master.
   const rivalMasters = (await findRestartedMasters(engine, topology, pause)).filter(
     ({ id }) => id !== followedMaster?.id,
   );
@@ -245,7 +245,7 @@ async function endSentinelPause(
   ];
 }
 
-/** Whether all respond as masters, and the new one is still the process that had the newer data. */
+/** Whether all these nodes respond as masters, and the new master is still the process that had the newer data. */
 async function mayDemote(
   monitor: NodeControl,
   master: NodeSnapshot,
@@ -257,7 +257,10 @@ async function mayDemote(
   return State.StartedAt === masterStartedAt;
 }
 
-/** They may have accepted writes since they started. @returns a remark about each backup */
+/**
+ * The rival masters may have accepted writes since they started, so they are backed up.
+ * @returns a remark about each backup
+ */
 async function demoteRivals(
   task: Task,
   rivalMasters: readonly NodeSnapshot[],

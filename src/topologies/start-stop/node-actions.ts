@@ -36,7 +36,7 @@ export interface SelectedNode extends NodeInTopology {
   readonly isOnlyAwaited?: boolean;
 }
 
-/** An action on the containers of nodes, and how the timeline describes it. */
+/** An action on the containers of nodes, and how the activity describes it. */
 interface NodeAction {
   /** The capability that every chosen node must have. */
   readonly capability: ContainerCapability;
@@ -143,7 +143,7 @@ export function describeNodeAction(
 }
 
 /**
- * Runs an action on nodes, which may belong to several topologies. Each topology's timeline records its own nodes.
+ * Runs an action on nodes, which may belong to several topologies. Each topology's activity records its own nodes.
  * @returns side effects that the user should know about
  * @throws Failure, Cancelled
  */

@@ -8,7 +8,7 @@ import { describeAutoRemovedContainers, type StopNodesOptions } from './lifecycl
 import { findLossesOfRestart, findLossesOfStop } from './newest-copy/before-stop';
 import type { NodeActionName } from './node-actions';
 
-/** What an action on nodes does that the user may not expect. */
+/** The effects of an action on nodes that the user may not expect. */
 export interface NodeActionConsequences extends StopNodesOptions {
   readonly warnings: readonly Text[];
 }
@@ -30,7 +30,7 @@ export async function findConsequences(
   const sharedWarnings = describe ? sharedContainerWarnings(monitor, nodes, describe) : [];
   const deletionWarnings =
     action === 'stop' || action === 'kill' ? await describeAutoRemovedContainers(monitor, nodes) : [];
-  // That a killed node's memory is lost is what the user wants.
+  // Losing a killed node's memory is what the user wants.
   if (action !== 'stop' && action !== 'restart')
     return { warnings: [...deletionWarnings, ...sharedWarnings] };
   const { warnings, nodeIds } = await (action === 'stop' ? findLossesOfStop : findLossesOfRestart)(

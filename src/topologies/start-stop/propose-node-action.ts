@@ -19,7 +19,7 @@ import { describeNodeAction, type NodeActionName, runNodeAction, type SelectedNo
 import { findConsequences } from './node-consequences';
 
 export interface NodeActionOutcome {
-  /** Without those that were in the requested state already. */
+  /** The names of the changed nodes, without those that were in the requested state already. */
   readonly nodes: readonly string[];
   readonly summary: Text;
   readonly remarks: readonly Text[];
@@ -108,7 +108,8 @@ function nodesToChange(
 /**
  * Plans an action on the containers of nodes. If there are remarks, it runs only with `acceptLoss`.
  * @param selectors names or roles; all nodes if empty
- * @param areRemarksAccepted what the stopping nodes have only in memory may go. Any other loss still needs `acceptLoss`
+ * @param areRemarksAccepted whether data that the stopping nodes have only in memory may be lost. Any other loss still
+ * needs `acceptLoss`
  * @throws Failure, Cancelled
  */
 export async function proposeNodeAction(

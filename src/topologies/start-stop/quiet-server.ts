@@ -14,7 +14,7 @@ import { pauseStrategyFor, pauseWrites, type WritePause } from '../nodes/pause-w
 import { readSettings } from '../nodes/server-settings';
 import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from './master-data';
 
-/** The server writes its whole data set while clients wait. In ms. */
+/** The server writes its whole data set while clients wait. */
 const SAVE_TIMEOUT_MS = 120_000;
 
 const SAVE_IN_PROGRESS_PATTERN = /Background save already in progress/;
@@ -109,7 +109,7 @@ export class StoppingServer {
       await compactAppendOnlyFile({ name: this.node.name, connection }, this.#pauseCommands);
   }
 
-  /** Lets clients write again. Never throws. @param precedingCommands what to send before that */
+  /** Lets clients write again. Never throws. @param precedingCommands the commands to send before that */
   async resume(precedingCommands: readonly RedisCommand[] = []): Promise<void> {
     clearInterval(this.#renewal);
     const pause = this.#pause;
@@ -120,7 +120,7 @@ export class StoppingServer {
     await pause?.release();
   }
 
-  /** Call once it has stopped: its next process must not be paused. */
+  /** Call it once the server has stopped: its next process must not be paused. */
   close(): void {
     clearInterval(this.#renewal);
     // Unlike a pause, a refusal has a note, whose lease this process would keep.

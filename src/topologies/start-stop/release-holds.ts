@@ -41,8 +41,8 @@ interface ReleaseOptions {
 }
 
 /**
- * Sets back what holds.ts has changed, wherever no failover can lose data any longer, whichever process changed it. The
- * caller has the topology's lock. If it is canceled, it only stops waiting.
+ * Restores the settings that holds.ts has changed, wherever no failover can lose data any longer, whichever process
+ * changed them. The caller has the topology's lock. If it is canceled, it only stops waiting.
  * @returns remarks on the running nodes that stay held
  * @throws Failure
  */
@@ -112,7 +112,7 @@ interface HeldNodeTask extends Task {
   readonly hold: Hold;
   /** The stop of a master whose writes it may lack. */
   readonly stop: StoppedMaster | undefined;
-  /** It was held only for the moment of a start. */
+  /** Whether the node was held only for the moment of a start. */
   readonly isComplete: boolean;
 }
 
@@ -189,10 +189,10 @@ async function isHoldInConfigFile({
   );
 }
 
-/** A sentinel tries to reconnect once a second, but gives up an attempt at an unused address only after 15 s. ms */
+/** A sentinel tries to reconnect once a second, but gives up an attempt at an unused address only after 15 s. */
 const RECONNECT_TIMEOUT_MS = 18_000;
 
-/** It keeps a silent connection for half of down-after-milliseconds, so our hold makes it try again later. ms */
+/** A sentinel keeps a silent connection for half of down-after-milliseconds, so our hold makes it try again later. */
 const HELD_RECONNECT_TIMEOUT_MS = Number(HOLD_VALUES['down-after-milliseconds']) / 2 + 5000;
 
 /** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */

@@ -45,8 +45,8 @@ export async function promoteBeforeStart(
       masterNamedBySentinels(currentTopology)?.id === oldMaster.id &&
       !masterChosenBySentinels(currentTopology)
     ) {
-      // It has started as a master, but the sentinels name the old one, and we tell them only as part of a promotion.
-      // So it first becomes a replica of the old master, which is down and cannot overwrite its data.
+      // The successor has started as a master, but the sentinels name the old one, and we tell them only as part of a
+      // promotion. So it first becomes a replica of the old master, which is down and cannot overwrite its data.
       await (await monitor.connectionTo(id)).run(
         replicaOfCommand(masterRefForSentinels(currentTopology, oldMaster)),
       );
@@ -87,7 +87,11 @@ function isContested(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean
   return peers.some((peer) => peer.id === id && peer.slots.length === 0);
 }
 
-/** Gives a master its role back once it has copied the data. @returns what became of it @throws Cancelled, LockLost */
+/**
+ * Gives a master its role back once it has copied the data.
+ * @returns a remark on the outcome
+ * @throws Cancelled, LockLost
+ */
 export async function failBack(
   task: Task,
   interimMaster: NodeSnapshot,

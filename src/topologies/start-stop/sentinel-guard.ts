@@ -19,15 +19,15 @@ import { holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from './holds
 import { releaseHolds, waitForSentinelReconnection } from './release-holds';
 import { failureDetectionMs, masterNamedBySentinels } from './succession';
 
-/** How long a master takes to start and be heard by the sentinels. In ms. */
+/** How long a master takes to start and be heard by the sentinels. */
 const MASTER_START_DURATION_MS = 5000;
 
-/** How long sentinels take to agree that a master is down, and to begin an election. In ms. */
+/** How long sentinels take to agree that a master is down, and to begin an election. */
 const SENTINEL_AGREEMENT_DURATION_MS = 2500;
 
 /** Sees to it that a master returns either as the one that the sentinels wait for, or after they have replaced it. */
 export class SentinelGuard {
-  /** Ids of the replicas that it has held back, because the sentinels could not be told to wait. */
+  /** The replicas that were held back, because the sentinels could not be told to wait. */
   heldReplicaIds: readonly string[] = [];
   hasHolds = false;
   /** Whether any node comes back beside live sentinels, or is one that wakes up. */

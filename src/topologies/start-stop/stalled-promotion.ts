@@ -37,9 +37,9 @@ function isFailoverStalled(view: SentinelView, currentTopology: TopologySnapshot
 }
 
 /**
- * Cancels such failovers if the sentinels' master is running.
+ * Cancels stalled failovers if the sentinels' master is running.
  * @param returningNode a data node that is about to come back, and must not while such a failover goes on
- * @returns a remark for each
+ * @returns a remark for each failover
  * @throws Failure
  */
 export async function cancelStalledPromotions(task: Task, returningNode?: NodeSnapshot): Promise<Remark[]> {
@@ -82,7 +82,7 @@ export async function cancelStalledPromotions(task: Task, returningNode?: NodeSn
   return remarks;
 }
 
-/** Sentinels give up an election after 10 s (sentinel.c, sentinel_election_timeout). In ms. */
+/** Sentinels give up an election after 10 s (sentinel.c, sentinel_election_timeout). */
 const ELECTION_TIMEOUT_MS = 12_000;
 
 /**

@@ -28,8 +28,9 @@ export async function queryNodesInContainers(
 
 /**
  * Stops a container in such a way that its servers start again in the roles that they have now.
- * @param queriedServers what {@link queryNodesInContainers} has just found, also in the containers that stop together with this one
- * @param start starts it again
+ * @param queriedServers the fresh result of {@link queryNodesInContainers}, also for the containers that stop together
+ * with this one
+ * @param start starts the container again
  * @returns whether a replica stays held back until another one has taken over
  */
 export async function stopNodeContainer(
@@ -63,7 +64,7 @@ export async function stopNodeContainer(
   return takeDown(work, servers, fullPolicy, { stop, ...(start && { start }) }, remarks);
 }
 
-/** How long a canceled restart still waits to start its node again, in ms. */
+/** How long a canceled restart still waits to start its node again. */
 const CANCELED_STOP_TIMEOUT_MS = 5000;
 
 const staysStoppedFailure = (servers: readonly NodeInTopology[]): Failure =>
@@ -96,5 +97,5 @@ async function saveRoleBeforeStop(monitor: NodeControl, nodeId: string): Promise
   }
 }
 
-/** A server that does not report its role within this time is stopped as it is, ms. */
+/** A server that does not report its role within this time is stopped as it is. */
 const ROLE_TIMEOUT_MS = 1500;

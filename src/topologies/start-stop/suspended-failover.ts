@@ -28,7 +28,7 @@ import { isExpectedError, type Remark, type Task, type Work } from '../nodes/nod
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /**
- * Cancels such failovers, if the master or a paused sentinel has just come back.
+ * Cancels suspended failovers, if the master or a paused sentinel has just come back.
  * @returns a remark for each failover that was canceled, or may still go on
  * @throws Failure, Cancelled
  */
@@ -119,7 +119,7 @@ function waitForSuspendedFailover(
     const failovers = answer.kind === 'sentinel' ? answer.views.filter(isFailingOver) : [];
     if (failovers.length === 0 && !mayHaveSuspendedFailover(sentinel)) return undefined;
     if (answer.kind === 'unreachable') {
-      // It was asked once more, because a lookup could have ended just before we looked for one.
+      // The sentinel was queried once more, because a DNS lookup could have ended just before we checked for one.
       if (isSilentWithoutLookup) throw new Failure(text('{0} is not responding', name));
       isSilentWithoutLookup = !(await isWaitingForDns(
         await monitor.connect(),

@@ -17,7 +17,7 @@ import { MasterGuard, type TakeDownPolicy } from './master-guard';
 import { saveUnpaused } from './quiet-server';
 import { releaseHolds, releaseHoldsAfterFailure } from './release-holds';
 
-/** What the caller does to the container. */
+/** The caller's actions on the container. */
 interface TakeDownSteps {
   /** Stops it, and calls `beforeStop` right before that. If it throws, the server is taken to be running. */
   stop(beforeStop: () => Promise<void>): Promise<void>;
@@ -25,10 +25,10 @@ interface TakeDownSteps {
   start?(): Promise<void>;
 }
 
-/** A cluster accepts a master that was marked as failed only after twice the node timeout. ms */
+/** A cluster accepts a master that was marked as failed only after twice the node timeout. */
 const MASTER_ACCEPTED_TIMEOUT_MS = 40_000;
 
-/** If a server still runs this long after it was told to stop, it probably cannot, and its clients need not wait. ms */
+/** If a server still runs this long after it was told to stop, it probably cannot, and its clients need not wait. */
 const STUCK_STOP_TIMEOUT_MS = 30_000;
 
 /**
@@ -96,7 +96,7 @@ export async function takeDown(
     let timer: NodeJS.Timeout | undefined;
     try {
       await steps.stop(async () => {
-        // The look at the masters can save their data, which only the holder of the lock may do.
+        // Checking the masters can make them save their data, which only the holder of the lock may do.
         await operation.proveLock?.();
         for (const guard of guards) await runGuardStep(guard, () => guard.beforeStop());
         await operation.proveLock?.();

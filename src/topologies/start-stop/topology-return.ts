@@ -48,16 +48,16 @@ import { masterNamedBySentinels } from './succession';
 import { cancelSuspendedFailovers } from './suspended-failover';
 import { endReplacedMaster, findMastersReplacedWhilePaused, wasMaster } from './unrecorded-pause';
 
-/** How long a server may take to respond after its start, and a master to be accepted again by the others. In ms. */
+/** How long a server may take to respond after its start, and a master to be accepted again by the others. */
 export const NODE_RETURN_TIMEOUT_MS = 15_000;
 
 /** The steps that change no node but those that start. */
 const STEPS_WITHOUT_LOCK: readonly ShardStep['kind'][] = ['startFirst', 'secondMaster', 'follow', 'backUp'];
 
-/** What bring-back.ts does in one topology. */
+/** Carries out the part of bring-back.ts that concerns one topology. */
 export class TopologyStarter implements Task {
   readonly #afterStart: AfterStartAction[] = [];
-  /** What comes first for the nodes that are being unpaused. */
+  /** The actions that run first for the nodes that are being unpaused. */
   readonly #afterWaking: (() => Promise<void>)[] = [];
   readonly #remarks: Remark[] = [];
   readonly #startingNodes: readonly NodeSnapshot[];
@@ -67,7 +67,7 @@ export class TopologyStarter implements Task {
   readonly #blocks: WriteBlocks;
   /** Ids of the paused nodes whose data can be backed up only once they are awake. */
   readonly #backUpLaterIds: string[] = [];
-  /** The sentinels wait until they can have noticed that a replica is held back. */
+  /** Whether the sentinels wait until they can have noticed that a replica is held back. */
   #postponesElection = false;
   /** Ids of the nodes whose role can only be corrected once they run. */
   readonly demotedIds: string[] = [];
@@ -125,7 +125,7 @@ export class TopologyStarter implements Task {
     return this.#startingNodes.every(hasProcess);
   }
 
-  /** Whether the lock would let it prevent a failover, or end holds. @throws Failure */
+  /** Whether the lock would let this start prevent a failover, or end holds. @throws Failure */
   async wantsLock(): Promise<boolean> {
     if (this.#onlyWakes && this.#hasHolds) return true;
     return (
@@ -216,7 +216,7 @@ export class TopologyStarter implements Task {
         this.#hasRecords = true;
         const hold = () => holdReplica(monitor, topology, replica);
         if (this.nodeIds.includes(replica.id)) {
-          // It answers the questions that have waited for it before we can hold it back.
+          // The replica answers the queries that have waited for it before we can hold it back.
           if (hasProcess(replica) && topology.shape === 'sentinel' && !this.#postponesElection) {
             this.#postponesElection = true;
             await postponeFailover(monitor, topology);
@@ -299,7 +299,7 @@ export class TopologyStarter implements Task {
         const startsAsMaster = !hasProcess(node) && reader.member(node.id).follows === undefined;
         if (startsAsMaster && this.demotedIds.includes(node.id) && !this.options.isFault)
           await this.#gate.isolate(node);
-        // Its role is set while only we can reach it.
+        // The node's role is set while only we can reach it.
         else if (this.#isCutOff(node)) await this.#runAfterStartActions(node);
       }
   }
@@ -444,7 +444,7 @@ export class TopologyStarter implements Task {
     return this.#startingNodes.filter((node) => !isSentinel(node) || hasProcess(node));
   }
 
-  /** Waits for a node to respond, and sends it what it has to get. The caller reports a server that has exited. */
+  /** Waits for a node to respond, and runs its after-start actions. The caller reports a server that has exited. */
   async #runAfterStartActions(node: NodeSnapshot): Promise<void> {
     const { monitor } = this;
     const actions = this.#afterStart.flatMap(([id, action]) => (id === node.id ? [action] : []));

@@ -1,4 +1,4 @@
-/** What a node needs before it wakes up if somebody else has paused it, so that nothing tells what its memory has. */
+/** Prepares a node for waking up if somebody else has paused it, so that no record tells what data it has in memory. */
 
 import { inspectContainer, killContainer, unpauseContainer } from '../../core/docker/containers/containers';
 import { peersOf } from '../../core/model/cluster-facts';
@@ -60,13 +60,16 @@ export async function findMastersReplacedWhilePaused(
   return replacedMasters;
 }
 
-/** The others remember its last role. Without them, its log or its configuration tells. */
+/** The other nodes remember the node's last role. Without them, its log or its configuration tells. */
 export function wasMaster({ node, topology }: NodeInTopology, { history, startup }: NodeInspection): boolean {
   const peer = topology.nodes.flatMap(peersOf).find(({ ip, port }) => isNodeAt(node, ip, port));
   return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.likelyReplicaOf === undefined);
 }
 
-/** Say its master has restarted empty. A replica copies that within moments of waking up. @throws LossRefused, Failure */
+/**
+ * If its master has restarted empty, for example, a replica copies that within moments of waking up.
+ * @throws LossRefused, Failure
+ */
 async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
   const { monitor, topology, operation, node, master, examined } = pausedNode;
   const engine = await monitor.connect();
@@ -136,7 +139,7 @@ export async function endReplacedMaster(pausedNode: PausedNodeTask): Promise<Rem
   return [{ node: node.id, what: text('{0} {1}', replacedMessage, restartedMessage), isAboutData: true }];
 }
 
-/** It runs the writes that have waited, but its replies never leave the container. @throws Failure */
+/** The server runs the writes that have waited, but its replies never leave the container. @throws Failure */
 async function saveInIsolation(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
   await unpauseContainer(await monitor.connect(), requireContainer(node).id);
   await monitor.relist();

@@ -3,7 +3,7 @@ import type { Text } from '../../core/model/text';
 
 /**
  * Undoes what interrupted operations have changed on a topology's servers, if the last listing shows any.
- * @param onMessage is told what was done, and which nodes have failed
+ * @param onMessage receives messages about what was undone, and which nodes have failed
  * @throws Failure if the engine does not respond
  */
 export async function checkLeftoverChanges(

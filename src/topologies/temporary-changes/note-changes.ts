@@ -1,6 +1,7 @@
 /**
- * An operation that changes a setting or user for a while notes that here first, and undoes it with what it gets back. If
- * its process dies, the next command finds the note and undoes it (undo-left-changes.ts).
+ * An operation that changes a setting or user for a while first stores a note here, and undoes the change with the
+ * returned handle. If its process dies, the next command finds the note and undoes the change
+ * (undo-leftover-changes.ts).
  */
 
 import { removeChangeNote, writeChangeNote } from '../../core/docker/records/change-notes';
@@ -33,7 +34,10 @@ import { readSettingsToSave, withoutClearPassword } from './undo-restart';
 
 /** Only the first call of any method has an effect. */
 export interface NotedChanges extends AsyncDisposable {
-  /** What cannot be undone now stays noted. @throws Failure if the engine does not respond */
+  /**
+   * Undoes the changes. Those that cannot be undone yet stay in the note.
+   * @throws Failure if the engine does not respond
+   */
   undo(): Promise<UndoResult[]>;
   /** Leaves the note to the next command. */
   abandon(): Promise<void>;
@@ -54,7 +58,11 @@ interface NoteOptions {
   readonly saved?: SavedSettings | undefined;
 }
 
-/** Call it before making the changes. Disposing of the result undoes them, and logs what fails. @throws Failure */
+/**
+ * Stores a note of changes, and must be called before they are made. Disposing of the result undoes them, and logs any
+ * failure.
+ * @throws Failure
+ */
 export async function noteChanges(
   monitor: NodeControl,
   changes: readonly TemporaryChange[],
@@ -118,8 +126,8 @@ export async function planSettingChanges(
 }
 
 /**
- * Gives settings of some nodes other values, until the result is undone or disposed of.
- * @param onError makes the change optional: it gets the errors of a node, and the others are changed all the same
+ * Changes settings of some nodes until the result is undone or disposed of.
+ * @param onError makes the change optional: it receives a node's error, and the other nodes are still changed
  * @throws Failure, NoRoute, NoReply, ServerError; the settings have been set back then
  */
 export async function changeSettingsTemporarily(
@@ -159,7 +167,8 @@ export async function changeSettingsTemporarily(
 }
 
 /**
- * Notes the settings and users of a data node that is about to be restarted. Undoing gives them to its next server.
+ * Notes the settings and users of a data node that is about to be restarted. Undoing applies them to the restarted
+ * server.
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function noteRestart(monitor: NodeControl, node: NodeSnapshot): Promise<NotedChanges> {

@@ -29,7 +29,7 @@ import { settleAll } from '../nodes/wait';
 import { type RestoredSettings, undoRestart, withoutClearPassword } from './undo-restart';
 import { undoSettings } from './undo-setting';
 
-/** What became of the changes of one node. */
+/** The outcome of undoing one node's changes. */
 export interface UndoResult {
   readonly node: NodeSnapshot;
   readonly changes: readonly TemporaryChange[];
@@ -40,14 +40,14 @@ export interface UndoResult {
   readonly restart?: RestoredSettings | undefined;
   /** Set if the changes are still to be undone. */
   readonly isPending?: boolean;
-  /** Why they are, unless the node is stopped. */
+  /** Why the changes are still pending. Undefined if the node is stopped. */
   readonly problem?: string | Text | undefined;
 }
 
 export interface UndoOptions {
   /** Whether the operation that made the changes has ended. */
   readonly isLeftover: boolean;
-  /** For a restart; read from the note if missing. */
+  /** The settings to restore after a restart; read from the note if missing. */
   readonly saved?: SavedSettings | undefined;
   /** The ids of the nodes that the caller has just started. */
   readonly started?: readonly string[] | undefined;
@@ -125,7 +125,7 @@ export async function withoutObsoleteChanges(
   );
 }
 
-/** @param notedAt when they were noted, ms since 1970 @returns a result for each of their nodes that is listed */
+/** @param notedAt when the changes were noted, ms since 1970 @returns a result for each changed node that is listed */
 export function undoChanges(
   monitor: NodeControl,
   changes: readonly TemporaryChange[],

@@ -15,14 +15,14 @@ import {
   withoutObsoleteChanges,
 } from './undo-changes';
 
-/** A process whose lease was pruned has renewed it after this time. In ms. */
+/** A process whose lease was pruned renews it within this time. */
 const LEASE_RENEWAL_GRACE_MS = 3000;
 
 /**
- * Undoes the temporary changes of operations that are no longer running. That takes no lock, which would have to lapse
- * first: an operation that only stood still has lost its lock too, and so changes nothing more.
+ * Undoes the temporary changes of operations that are no longer running. It takes no lock, because the old lock would
+ * have to lapse first. An operation that was only stalled has lost its lock too, and so changes nothing more.
  * @param justStartedIds the ids of the nodes that the caller has just started
- * @returns what the user should know, in whole sentences
+ * @returns messages for the user, in whole sentences
  * @throws Failure if the engine does not respond
  */
 export async function undoLeftoverChanges(

@@ -58,9 +58,9 @@ export interface RestartedNode {
   readonly server: ConnectedServer;
   readonly change: RestartChange;
   readonly saved: SavedSettings;
-  /** When they were saved, ms since 1970. */
+  /** When the settings were saved, ms since 1970. */
   readonly at: number;
-  /** Whether the operation that saved them has ended, so that the user may have changed the node since. */
+  /** Whether the operation that saved the settings has ended, so that the user may have changed the node since. */
   readonly isLeftover: boolean;
   /** Whether the caller has just started the server, so that any CONFIG SET since then was ours. */
   readonly isJustStarted: boolean;
@@ -74,7 +74,10 @@ export interface RestoredSettings {
   readonly possiblyIntended: readonly string[];
 }
 
-/** Changes no file. @throws Failure, NoRoute, NoReply, ServerError */
+/**
+ * Restores the saved settings and users in the server's memory, without changing any file.
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
 export async function undoRestart(
   monitor: EngineAccess,
   restartedNode: RestartedNode,
@@ -90,7 +93,7 @@ export async function undoRestart(
   const { toRestore, possiblyIntended } = isLeftover
     ? await withoutLaterChanges(monitor, restartedNode, before)
     : { toRestore: before, possiblyIntended: [] };
-  // A new container may have another address, from which its start script has set these.
+  // A new container may have another address, from which its start script has derived the identity settings.
   const isSkipped = (name: string): boolean =>
     (isLeftover || node.container?.id !== change.container) && isIdentitySetting(name);
   // A limit that comes before the policy `noeviction` could evict keys under the policy from the file.
@@ -109,7 +112,7 @@ export async function undoRestart(
   };
 }
 
-/** What a start sets on purpose: a hold, and the login for a new master. */
+/** Whether a start has set this setting on purpose: a hold, or the login for a new master. */
 const isSetByStart = (name: string, before: string | undefined, current: string | undefined): boolean =>
   Object.entries(HOLD_VALUES).some(([setting, heldValue]) => setting === name && heldValue === current) ||
   (/^master(auth|user)$/.test(name) && before === '');

@@ -8,7 +8,7 @@ import type { EngineAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { type ConnectedServer, queryInfo, querySetting } from '../compare-data/keyspace';
 
-/** How far the time of a file may be off: engines round it, and their clock is only roughly known. In ms. */
+/** How far the time of a file may be off: engines round it, and their clock is only roughly known. */
 const FILE_TIME_TOLERANCE_MS = 3000;
 
 /** @param since ms since 1970 @throws Failure */
@@ -24,10 +24,10 @@ export async function wasWrittenSince(
 }
 
 /**
- * Sets back the settings that still have their temporary values, the last one first. It stops at the first error, because
- * the order can matter: a policy that evicts must not return while the memory limit is one byte.
- * @param notedAt when they were noted, ms since 1970
- * @returns the names of those that it has set back
+ * Sets back the settings that still have their temporary values, the last one first. It stops at the first error,
+ * because the order can matter: a policy that evicts must not return while the memory limit is one byte.
+ * @param notedAt when the changes were noted, ms since 1970
+ * @returns the names of the settings that were set back
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function undoSettings(

@@ -17,7 +17,7 @@ import { isExpectedError, nodeHandles } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertUntouched, forgetReads } from './reset-topology';
 
-/** How long another process may take to remove the topology, or to make it an ordinary one, ms. */
+/** How long another process may take to remove the topology, or to make it an ordinary one. */
 const LEASE_WAIT_TIMEOUT_MS = 60_000;
 
 /**
@@ -72,8 +72,8 @@ async function tryLease(
 }
 
 /**
- * Runs something that reads from a topology. If that waits for reuse, the next run must not take these reads for those of
- * a program that still works with it, and replace it.
+ * Runs something that reads from a topology. If the topology is waiting for reuse, the next run must not take these
+ * reads for those of a program that still works with it, and replace it.
  * @throws what `read` throws
  */
 export async function withUncountedReads<T>(
@@ -98,7 +98,7 @@ export async function withUncountedReads<T>(
   const clearReadStatistics = async (offer: string): Promise<void> => {
     const lease = await takeOverRunLease(engine, topology.id, 'read');
     try {
-      // Otherwise, a run has had it meanwhile, or it has become permanent.
+      // Otherwise, a run has used the topology meanwhile, or it has become permanent.
       if ((await readCurrentOffer()) === offer) await forgetReads(await nodeHandles(monitor, topology));
     } finally {
       await lease.release();

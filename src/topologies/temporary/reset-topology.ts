@@ -23,7 +23,7 @@ export interface NodeSetup {
   readonly settings: ReadonlyMap<string, string>;
   /** The lines of ACL LIST. */
   readonly users: readonly string[];
-  /** What is never put back: its process, role, modules, slots and peers. */
+  /** The facts that are never restored: the server's process, role, modules, slots and peers. */
   readonly identity: readonly unknown[];
 }
 
@@ -87,7 +87,7 @@ export const setupWithoutSecrets = ({ settings, users, identity }: NodeSetup): u
   identity,
 ];
 
-/** A topology that needs longer is replaced sooner than it is repaired. ms */
+/** A topology that needs longer is replaced sooner than it is repaired. */
 const RESET_TIMEOUT_MS = 3000;
 
 export const changedSinceCreationFailure = (name: string, why: string): Failure =>
@@ -202,7 +202,10 @@ export async function restoreSetup(node: NodeHandle, baseline: NodeSetup): Promi
     throw changedSinceCreationFailure(node.name, 'its settings or users changed');
 }
 
-/** Makes sure that nobody has taken to a server while it was unused. @throws Failure, Cancelled, NoRoute, NoReply, ServerError */
+/**
+ * Makes sure that no program has used a server since the last run, or is still connected to it.
+ * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
+ */
 export async function assertUnused(node: NodeHandle, signal: AbortSignal): Promise<void> {
   await assertUntouched([node]);
   const hasNoClients = async (): Promise<true | NotYet> => {

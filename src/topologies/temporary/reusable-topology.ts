@@ -42,7 +42,7 @@ export const MAX_UNUSED_MINUTES = 60;
 export interface ReuseRequest extends Omit<TemporaryTopologyRequest, 'avoidedFirstPorts'> {
   /** Whether a topology with another name will do. */
   readonly anyName: boolean;
-  /** Is told why a topology is not reused. */
+  /** Receives the reason why a topology is not reused. */
   readonly onNote: (note: Text) => void;
 }
 
@@ -112,7 +112,7 @@ export async function reuseOrCreate(
     },
   });
 
-  // Whatever has used a topology between runs would go on with its replacement at the same address.
+  // A program that has used a topology between runs would go on with its replacement at the same address.
   const avoided: number[] = [];
   const lacksPorts = (one: Spec | undefined): boolean => movedPortFields(spec, ports, one ?? spec).length > 0;
   const lacksPreferredPorts = ({ topology }: ReuseOffer): boolean =>
@@ -121,7 +121,7 @@ export async function reuseOrCreate(
     .filter((one) => one.request === requestDigest && one.until > Date.now())
     .sort((a, b) => Number(lacksPreferredPorts(a)) - Number(lacksPreferredPorts(b)));
   for (const offer of matchingOffers) {
-    // It was created while the preferred ports were taken, and they are free now.
+    // That topology was created while the preferred ports were taken, and they are free now.
     if (lacksPreferredPorts(offer) && !lacksPorts(await withFreePorts(app, spec))) break;
     try {
       const { prepared, ...topology } = await adoptTemporaryTopology(app, offer, operation, () =>
@@ -192,7 +192,7 @@ async function resetToBaseline(
   await emptyTopology({ spec, nodes }, signal);
 }
 
-/** Anything may have happened to it since the last run emptied it. */
+/** Anything may have happened to the topology since the last run emptied it. */
 async function verifyAsNew(
   app: Application,
   offer: ReuseOffer,

@@ -19,7 +19,7 @@ import { tearDownTopology } from '../create/create';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';
 
-/** What cleans up must not be canceled with what it cleans up after. */
+/** A cleanup must not be canceled together with the operation that it cleans up after. */
 export const UNCANCELABLE_OPERATION: OperationContext = { signal: NEVER_ABORTED, step() {} };
 
 /** Whether any run removes a topology: its run is gone, or it has waited too long for the next one. */
@@ -41,7 +41,7 @@ export async function removeTemporary(
   else await removeByLabel(await monitor.connect(), id, operation.proveLock);
 }
 
-/** How long another run may take to remove its topology, ms. */
+/** How long another run may take to remove its topology. */
 const REMOVAL_TIMEOUT_MS = 60_000;
 
 /** Waits for the runs that are removing their topologies now, as the library does after its test. @throws Failure, Cancelled */

@@ -52,30 +52,33 @@ export interface TemporaryTopology {
   readonly access: ProgramAccess;
   /** Whether its servers announce addresses that do not work on this machine. */
   readonly needsAddressMap: boolean;
-  /** What will not work in it. */
+  /** Describes what will not work in this topology. */
   readonly warning: Text | undefined;
-  /** Removes the topology and its data. @throws Failure; whoever creates the next one tries again */
+  /** Removes the topology and its data. @throws Failure; the next run that creates a topology retries the removal */
   remove(operation: OperationContext): Promise<void>;
-  /** Instead of removing it, makes it an ordinary topology, which stays. @throws Failure */
+  /** Makes it an ordinary, permanent topology instead of removing it. @throws Failure */
   keep(): Promise<void>;
 }
 
 /** A temporary topology that can be left to the next run. */
 export interface LeasedTopology extends TemporaryTopology {
   /**
-   * Whether it is still this run's. It is not if this process was cut off from the engine, and somebody has meanwhile
-   * removed it or made it an ordinary topology.
+   * Whether this run still owns the topology. It does not if this process was cut off from the engine, and another
+   * process has meanwhile removed the topology or made it an ordinary one.
    * @throws Failure
    */
   isStillOwned(): Promise<boolean>;
-  /** Gives it up as it is. The next run removes it, unless it is offered for reuse. @throws Failure */
+  /**
+   * Releases the lease and leaves the topology as it is. The next run removes it, unless it is offered for reuse.
+   * @throws Failure
+   */
   release(): Promise<void>;
 }
 
 export interface TemporaryTopologyRequest {
   readonly spec: Spec;
   readonly ports: PortNeeds;
-  /** The one that applications log in with; generated if omitted. */
+  /** The password that applications log in with; generated if omitted. */
   readonly password?: string | undefined;
   readonly seed?: Seed | undefined;
   /** First ports that are not chosen, because a program may still connect to them. */
@@ -153,7 +156,8 @@ type LeaseTarget = Pick<ReuseOffer, 'topology' | 'image'> & { readonly volume?: 
 
 /**
  * Takes the lease on a topology, and begins to prepare the topology while the lease is being pinned.
- * @throws LeaseTaken; Failure, Cancelled if it could not be pinned, and what was begun is removed then
+ * @throws LeaseTaken; Failure, Cancelled if the lease could not be pinned, in which case the partly prepared topology
+ * is removed
  */
 async function leaseAndPrepare<T>(
   engine: Engine,
@@ -192,7 +196,7 @@ async function withRunLease<T>(
   const id = target.topology;
   const engine = await app.monitor.connect();
   const { lease, preparing } = await leaseAndPrepare(engine, target, operation.signal, prepare);
-  // It is created only if there is a certificate to put there.
+  // The folder is created only if there is a certificate to put there.
   const folder = join(tmpdir(), `redis-topology-lab-${randomUUID()}`);
   const removeFolder = (): Promise<void> => rm(folder, { recursive: true, force: true });
   const isStillOwned = async (): Promise<boolean> => {
@@ -239,7 +243,7 @@ async function withRunLease<T>(
     const name = topology?.name ?? id;
     return { id, name, access, needsAddressMap, warning, remove, keep, isStillOwned, release, prepared };
   } catch (error) {
-    // Should that fail too, whoever creates the next topology tries again.
+    // If the removal fails too, the next run that creates a topology retries it.
     await remove(UNCANCELABLE_OPERATION).catch(logFailure);
     throw error;
   }

@@ -1,7 +1,7 @@
 import type { TemporaryState } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
-/** How lists mark a topology that belongs to runs. */
+/** The label that lists show for a temporary topology. */
 export const temporaryLabel = (state: TemporaryState): Text => STATE_LABELS[state];
 
 const STATE_LABELS: Readonly<Record<TemporaryState, Text>> = {
@@ -10,7 +10,7 @@ const STATE_LABELS: Readonly<Record<TemporaryState, Text>> = {
   abandoned: text('left by a run'),
 };
 
-/** What will happen to its data. */
+/** Warns of what will happen to a temporary topology's data. */
 export function temporaryWarning(state: TemporaryState): Text {
   return state === 'inUse'
     ? text('This topology’s data is deleted when the run ends.')

@@ -58,10 +58,10 @@ function createSelfSignedCertificate(name: string, privateKey: KeyObject, now: n
 }
 
 /**
- * An authority that issues certificates valid no longer than its own.
+ * Loads an authority, which issues certificates that are valid no longer than its own.
  * @param now ms since 1970
  * @param externalHosts as for {@link createAuthority}
- * @throws Error when `present` and `key` are not a certificate and key
+ * @throws Error when `certificatePem` and `key` are not a certificate and key
  */
 export function loadAuthority(
   certificatePem: string,
@@ -110,7 +110,6 @@ const createKeyPair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 
 const pemOf = (key: KeyObject) => String(key.export({ type: 'pkcs8', format: 'pem' }));
 
-/** All network interfaces. */
 const ALL_INTERFACES = '0.0.0.0';
 
 /**

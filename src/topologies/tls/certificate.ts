@@ -1,7 +1,6 @@
 import { createHash, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 
-/** The content of a certificate. */
 interface CertificateFields {
   readonly subject: string;
   readonly issuer: string;

@@ -40,7 +40,7 @@ export async function loadIssuer(
     const isValidLongEnough =
       Date.parse(new X509Certificate(certificate).validTo) - now > CERTIFICATE_EXPIRY_THRESHOLD_MS;
     if (isValidLongEnough) return loadAuthority(certificate, key, now, externalHosts);
-    // Stored next to its key, so that later operations find the new one.
+    // The renewed certificate is stored next to its key, so that later operations find it.
     const renewedCertificate = renewAuthorityCertificate(certificate, key, now);
     await putFiles(
       engine,

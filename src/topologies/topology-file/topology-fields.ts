@@ -14,7 +14,7 @@ import { SHAPE_NAMES, SHAPE_SCHEMAS, topologySchema } from './topology-schema';
 export type TopologyFields = Readonly<Record<string, unknown>>;
 
 export interface FieldProblem {
-  /** The names of fields and the indexes in lists that lead to it. */
+  /** The field names and list indexes that lead to the wrong field. */
   readonly path: readonly (string | number)[];
   /** Whether the name of the field is wrong, rather than its value. */
   readonly isInName?: true;
@@ -44,7 +44,7 @@ export function specFromFields(fields: object, defaultName: string): Spec {
   );
 }
 
-/** Some other JSON file has as many problems as fields. */
+/** Limits the report, because an unrelated JSON file has as many problems as fields. */
 export const MAX_FIELD_PROBLEMS = 5;
 
 export const invalidTopologyFailure = (source: string, problems: readonly Text[]): Failure =>
@@ -158,7 +158,7 @@ function describeExpectedValue(issue: z.core.$ZodIssue, name: string): Text {
   return type === 'array' ? text('a list of strings') : text('a string');
 }
 
-/** What other tools call our fields. */
+/** Maps the field names of other tools to ours. */
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['mode', 'shape'],
   ['type', 'shape'],

@@ -23,7 +23,7 @@ export const MAX_JSON_FILE_BYTES = 2 ** 20;
 
 /** A kind of JSON file that users write. */
 export interface JsonFileFormat<Parsed extends object> {
-  /** The shortest file, for one that holds something else. */
+  /** The shortest valid file, shown as an example if a file holds something else. */
   readonly example: string;
   check(value: object, path: string): Parsed | { readonly problems: readonly FieldProblem[] };
   createFailure(file: string, problems: readonly Text[]): Failure;
@@ -43,11 +43,11 @@ export function checkFileSize({ createFailure }: JsonFileFormat<object>, bytes: 
     ]);
 }
 
-/** What a topology file says. */
+/** The content of a topology file. */
 export interface ParsedTopologyFile {
   /** Missing fields have the wizard's defaults. */
   readonly spec: Spec;
-  /** Only those that the file has, in their standard form. */
+  /** Only the fields that the file has, in their standard form. */
   readonly fields: TopologyFields;
 }
 
@@ -161,7 +161,7 @@ export function findProblemRange(
   return { offset: node.offset, length: node.type === 'object' || node.children?.length ? 1 : node.length };
 }
 
-/** By the parser's name for the error. */
+/** The missing token, by the parser's name for the error. */
 const MISSING_TOKENS: Readonly<Partial<Record<ReturnType<typeof printParseErrorCode>, string>>> = {
   CommaExpected: ',',
   ColonExpected: ':',

@@ -19,7 +19,7 @@ export type ReplyOrError = RedisReply | Error;
 /** MOVED and then ASK, and one more if the migration ends in between. */
 const MAX_REDIRECTS = 3;
 
-/** A node that stands still gets no more batches than this, so that commands do not pile up in its memory. */
+/** A stalled node gets no more batches than this, so that commands do not pile up in its memory. */
 const MAX_PENDING_BATCHES = 10;
 
 interface RoutedCommand {
@@ -100,7 +100,7 @@ export class KeyRouter {
     );
   }
 
-  /** Sets the outcome of each request. @returns those that belong to another node */
+  /** Sets the outcome of each request. @returns the requests that were redirected to another node */
   async #sendTo(node: NodeSnapshot, requests: readonly RoutedCommand[]): Promise<RoutedCommand[]> {
     const pendingBatches = this.#pendingBatchCounts.get(node.id) ?? 0;
     this.#pendingBatchCounts.set(node.id, pendingBatches + 1);

@@ -13,7 +13,7 @@ import { timeLimits } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
 import type { KeyRouter } from './key-router';
 
-/** A sender notices within a second that it should stop, unless its process stands still. ms */
+/** A sender notices within a second that it should stop, unless its process is stalled. */
 const SENDER_STOP_TIMEOUT_MS = 5000;
 
 /** False if the server does not list its clients. */

@@ -1,6 +1,6 @@
 /** A sender of sample traffic in this process. Kept apart from traffic.ts, which is loaded on first use. */
 interface TrafficSender {
-  /** Resolves when it has ended. Failures are reported to whoever started it. */
+  /** Resolves when the sender has ended. Failures are reported to the caller that started it. */
   stop(data: 'keep' | 'remove'): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import { SAMPLE_KEY_PREFIX, type SampleTrafficOptions } from '../../core/model/s
 /** The name may include a subcommand, after a space. */
 export type KeyCommand = readonly [name: string, key: string, ...args: string[]];
 
-/** With the sender's key, these make a round number. */
+/** Together with the sender's key, the products and customers make a round number of keys. */
 const PRODUCT_COUNT = 500;
 const CUSTOMER_COUNT = 499;
 

@@ -18,7 +18,7 @@ const SAMPLE_BYTES = 2 ** 20;
 const RESERVED_MEMORY_SHARE = 0.1;
 
 /**
- * Says that a master is too full for sample traffic, which in time fills the whole replication backlog.
+ * Returns a message if a master is too full for sample traffic, which in time fills the whole replication backlog.
  * @param incomingBytes bytes that are about to be written
  * @throws NoRoute, NoReply, ServerError, Failure
  */

@@ -29,7 +29,7 @@ const BATCH_INTERVAL_MS = 50;
 
 const CHECK_INTERVAL_MS = 1000;
 
-/** After the process stood still for longer, the commands that it missed are not made up for. ms */
+/** If the process was stalled for longer than this, the commands that it missed are not sent afterwards. */
 const MAX_CATCH_UP_DURATION_MS = 500;
 
 /**

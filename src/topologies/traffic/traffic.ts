@@ -35,7 +35,7 @@ export interface RunningTraffic {
   stop(data: 'keep' | 'remove'): Promise<void>;
 }
 
-/** Why a number is no rate; undefined if it is one. */
+/** Explains why a number is not a valid rate; undefined if it is valid. */
 export const validateRate = (rate: number): Text | undefined =>
   isValidTrafficRate(rate)
     ? undefined

@@ -70,7 +70,8 @@ export async function verifyCluster(
   retry: RetryOptions,
   allowWrites = true,
 ): Promise<ReadinessCheck[]> {
-  // Equal config epochs are worth a wait before slots move again, but no fault: the masters settle that at their next ping.
+  // Equal config epochs are worth waiting out before slots move again, but are no error: the masters resolve them at
+  // their next ping.
   const epochTieDeadline = performance.now() + retry.timeoutMs * 0.9;
   const clusterChecks = await Promise.all([
     checkEachNode(text('Every node reports cluster_state:ok'), nodes, retry, async (node, transcript) => {
@@ -248,15 +249,13 @@ async function readKeyOnReplica(
   return reply instanceof ServerError ? reply.message : String(reply ?? '(nil)');
 }
 
-/** What the sentinels should know. */
 interface ExpectedSentinelState {
   readonly name: string;
   /** Undefined when the master is unclear; the sentinels are then not asked for it. */
   readonly master: NodeHandle | undefined;
-  /** Expected number. */
   readonly replicas: number;
   readonly sentinels: number;
-  /** Whether it is a fault that they still list nodes which were removed. */
+  /** Whether the check fails if the sentinels still list nodes that were removed. */
   readonly rejectsRemovedNodes: boolean;
 }
 
@@ -354,7 +353,7 @@ export class CheckTranscript {
     return reply ?? null;
   }
 
-  /** @param quotedCommands those of the commands whose replies matter to the check @throws NoRoute, NoReply */
+  /** @param quotedCommands the commands whose replies matter to the check @throws NoRoute, NoReply */
   async batch(
     { name, connection }: NodeHandle,
     commands: readonly (readonly string[])[],

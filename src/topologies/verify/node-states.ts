@@ -19,7 +19,7 @@ import { runningImage } from '../servers/running-image';
 /**
  * Reads back the result of an action on nodes. That an engine accepted a request says little: it reports a container as
  * started even if its server exits a moment later.
- * @returns what the user should know beyond success
+ * @returns remarks for the user
  * @throws Failure if a node is not in the promised state; Cancelled
  */
 export type NodeStateCheck = (
@@ -28,7 +28,6 @@ export type NodeStateCheck = (
   operation: OperationContext,
 ) => Promise<Remark[]>;
 
-/** How long nodes may take to reach a state, ms. */
 const NODE_STATE_TIMEOUT_MS = 15_000;
 
 const MAX_CONCURRENT_CHECKS = 6;
@@ -52,7 +51,7 @@ const confirmEachNode =
     return remarks;
   };
 
-/** The servers reply. One that runs but is still loading or silent gets a remark. */
+/** Confirms that the servers reply. A server that runs but is still loading or silent gets a remark. */
 export const confirmStarted: NodeStateCheck = confirmEachNode((monitor, node, { signal, step }) =>
   waitWithProgress(step, text('Waiting for {0} to respond', node.name), (reportCause) =>
     waitForReply(monitor, node, signal, reportCause),

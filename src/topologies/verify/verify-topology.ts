@@ -20,13 +20,14 @@ import {
   verifyWriteReplicates,
 } from './checks';
 
-/** A healthy topology passes at once; after this time a failed check counts. In ms. */
+/** A healthy topology passes at once; a check that still fails after this time counts as failed. */
 const CHECK_TIMEOUT_MS = 3000;
 
 /**
  * Runs all readiness checks and returns them with their evidence. If some nodes do not run or respond, the others are
  * checked, and each check says so.
- * @param allowWrites whether test keys may be written and deleted, and sentinels told to save; otherwise nodes are only read
+ * @param allowWrites whether test keys may be written and deleted, and sentinels told to save; otherwise nodes are only
+ * read
  * @throws Failure, Cancelled
  */
 export async function verifyTopology(
@@ -65,7 +66,7 @@ function checkOpenSlots({ nodes }: TopologySnapshot): ReadinessCheck[] {
 }
 
 /**
- * The same for the nodes that are running; no checks if there are none.
+ * Like {@link verifyTopology}, for the nodes that are running; no checks if there are none.
  * @param rejectsRemovedNodes see {@link TopologyToCheck}
  * @throws Cancelled
  */
@@ -178,7 +179,6 @@ interface ExpectedCounts {
   readonly sentinels: number;
 }
 
-/** What is checked. */
 interface TopologyToCheck {
   readonly shape: Shape;
   readonly name: string;
@@ -192,7 +192,7 @@ interface TopologyToCheck {
 
 /**
  * Runs all readiness checks for a topology's shape.
- * @param nodes the nodes to ask
+ * @param nodes the nodes to query
  * @param allowWrites whether to include checks that write, and delete what they wrote
  * @throws Cancelled
  */

@@ -23,12 +23,12 @@ export class CheckedProject {
   readonly lint: ProjectLint | undefined;
   /** Why the project cannot be read. */
   readonly failure: Failure | undefined;
-  /** Whether it has a topology, or seems to have one if it cannot be read. */
+  /** Whether the project has a topology, or seems to have one if it cannot be read. */
   readonly isRelevant: boolean;
-  /** What the check depends on, also files that do not exist. */
+  /** The files that the check depends on, including those that do not exist. */
   readonly inputs: readonly string[];
   readonly #inputKeys: ReadonlySet<string>;
-  /** By file; undefined for one that is saved. */
+  /** The unsaved text of each file; undefined for a file that is saved. */
   readonly #unsavedTexts = new Map<string, string | undefined>();
   readonly #fixAttempts = new Map<FixScope, FixAttempt>();
   readonly #ignoreEdits = new Map<LintProblem, readonly PatchedFile[] | undefined>();
@@ -66,7 +66,7 @@ export class CheckedProject {
     return [...this.#inputKeys].some((one) => one.startsWith(`${key}/`));
   }
 
-  /** It costs several checks, so it is kept. */
+  /** An attempt costs several checks, so its result is cached. */
   attemptFix(scope: FixScope): FixAttempt {
     return getOrCreate(
       this.#fixAttempts,
@@ -80,12 +80,15 @@ export class CheckedProject {
     return fixIsSafe && this.attemptFix('safe').fix?.fixed.some((one) => one.id === id) === true;
   }
 
-  /** The files with the comments that accept a problem; undefined if there is no place for them. */
+  /** The files with comments added that accept a problem; undefined if there is no place for such comments. */
   filesWithIgnoreComments(problem: LintProblem): readonly PatchedFile[] | undefined {
     return getOrCreate(this.#ignoreEdits, problem, () => this.lint?.filesIgnoring(problem));
   }
 
-  /** A saved file is read from the disk, where the containers get it: an editor hides its encoding, and that it is gone. */
+  /**
+   * A saved file is read from the disk, as the containers read it: an editor would hide its encoding, or that it was
+   * deleted.
+   */
   readonly #readUnsavedText = (file: string): string | undefined =>
     getOrCreate(this.#unsavedTexts, file, () => findUnsavedDocuments([file])[0]?.getText());
 }
@@ -96,7 +99,10 @@ const modificationTimesOf = memoizeByObject(
   ({ next }: CheckedNextStart) => new Map(inputFilesOf(next).map((file) => [file, modifiedAt(file)])),
 );
 
-/** What the check of a project's containers has found. It has read the saved files, and knows the servers' roles and keys. */
+/**
+ * The result of checking a project's containers. That check has read the saved files, and knows the servers' roles and
+ * keys.
+ */
 export class RunningProject {
   readonly nextStart: NextStart;
   readonly findings: readonly Finding[];
@@ -116,7 +122,10 @@ export class RunningProject {
     return choice?.files.some((file) => composeFileKeys.includes(fileKey(file))) ?? false;
   }
 
-  /** Whether what it says about a file is about the text that the user sees. A sentinel may rewrite another at any time. */
+  /**
+   * Whether the results for a file apply to the text that the user sees. Other files are not compared, as a sentinel
+   * may rewrite its own at any time.
+   */
   isUpToDateFor(file: string): boolean {
     return (
       findUnsavedDocuments([...this.#modificationTimes.keys()]).length === 0 &&
@@ -124,10 +133,12 @@ export class RunningProject {
     );
   }
 
-  /** The problem of a rule that it leaves to the user, for example because a replica would lose its own keys. */
+  /**
+   * The problem of a rule that this check leaves to the user, for example because a replica would lose its own keys.
+   */
   findRefusedProblem(rule: LintRule): StartProblem | undefined {
     const { obstacle, problems } = this.nextStart;
-    // With an obstacle, it has tried no patch at all.
+    // With an obstacle, the check has tried no patch at all.
     return problems.find((one) => one.rule === rule && (obstacle ? one.isForUser : !one.isPatched));
   }
 
@@ -153,7 +164,7 @@ export class RunningProject {
     });
   }
 
-  /** Why it does not allow a fix. */
+  /** Why this check does not allow a fix; undefined if it does. */
   objectionTo(fix: LintFix): Text | undefined {
     if (this.allowsFix(fix)) return undefined;
     const [refusal] = fix.fixed.flatMap(({ rule }) => this.findRefusedProblem(rule) ?? []);
@@ -168,6 +179,6 @@ export class RunningProject {
   }
 }
 
-/** Those that the tree or a dashboard has shown. Nothing here asks an engine. */
+/** The running projects that the tree or a dashboard has shown. No engine is queried. */
 export const runningProjects = (starts: NextStarts): RunningProject[] =>
   [...starts.all].filter(([, { next }]) => next.isRead).map(([id, known]) => new RunningProject(id, known));

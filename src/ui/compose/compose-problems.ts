@@ -24,10 +24,10 @@ export class ComposeProblems implements Disposable {
   readonly #projects: OpenProjects;
   readonly #disposables: Disposable;
   #refreshTimer: NodeJS.Timeout | undefined;
-  /** By file: the marks that it has, so that they are not set again. That would close an open hover. */
+  /** The serialized diagnostics of each file, so that equal ones are not set again. That would close an open hover. */
   #publishedByFile = new Map<string, string>();
 
-  /** @param manualUrl the web address of the page that explains the rules, if it has one */
+  /** @param manualUrl the web address of the page that explains the rules, if there is one */
   constructor(
     private readonly nextStarts: NextStarts,
     private readonly log: Log,
@@ -59,7 +59,7 @@ export class ComposeProblems implements Disposable {
   }
 
   #onDocumentEdited(key: string): void {
-    // The editor has moved the marks with the text, maybe away from where they belong.
+    // The editor has moved the diagnostics with the text, maybe away from where they belong.
     if (this.#publishedByFile.has(key)) this.#publishedByFile.set(key, '');
     const runningProjectFiles = [...this.nextStarts.all.values()].flatMap(({ next }) => inputFilesOf(next));
     if (runningProjectFiles.some((file) => fileKey(file) === key)) this.#scheduleRefresh(TYPING_DELAY_MS);
@@ -99,7 +99,7 @@ export class ComposeProblems implements Disposable {
       if (!this.#publishedByFile.has(key)) this.#diagnostics.delete(Uri.parse(key));
   }
 
-  /** Says in the language status of a project's files what was checked, and leads to what was not. */
+  /** Shows in the language status of a project's files whether everything was checked, with a link to the details. */
   #updateStatusItem(projects: readonly CheckedProject[]): void {
     const document = window.activeTextEditor?.document;
     const project =

@@ -16,7 +16,10 @@ export const findUnsavedDocuments = (files: readonly string[]): TextDocument[] =
 export const joinDocumentNames = (documents: readonly TextDocument[]): string =>
   documents.map(({ uri }) => workspace.asRelativePath(uri)).join(', ');
 
-/** Each as its {@link fileKey}. VS Code keeps a document loaded for minutes after its tab was closed. */
+/**
+ * The {@link fileKey} of each file that is in a tab. VS Code keeps a document loaded for minutes after its tab was
+ * closed.
+ */
 export function fileKeysInTabs(): ReadonlySet<string> {
   const uris = window.tabGroups.all
     .flatMap(({ tabs }) => tabs)

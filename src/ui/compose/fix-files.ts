@@ -209,7 +209,7 @@ export function warnOfNextStart(
   });
 }
 
-/** Opens a line that causes a problem. A page can name no other file. @throws Failure */
+/** Opens a line that causes a problem. The dashboard cannot use this to open any other file. @throws Failure */
 export async function revealProblemCause(
   { nextStarts }: CommandContext,
   topologyId: string,

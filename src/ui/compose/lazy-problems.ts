@@ -8,7 +8,7 @@ import type { NextStarts } from './next-starts';
 /**
  * Shows the problems of Compose projects. The code for that is loaded once a Compose file is open, or the files of a
  * running project have been read.
- * @param manualUrl the web address of the page that explains the rules, if it has one
+ * @param manualUrl the web address of the page that explains the rules, if there is one
  */
 export function reportComposeProblems(
   nextStarts: NextStarts,

@@ -123,7 +123,10 @@ async function chooseComposeFile(fileArgument: unknown): Promise<Uri> {
 const normalizedTextsOf = (files: readonly PatchedFile[] = []): string[][] =>
   files.map(({ path, before, after }) => [path, toEditorText(before), toEditorText(after)]);
 
-/** Works an edit out again: it also depends on files that it does not change. @throws Failure if it is another by now */
+/**
+ * Computes an offered edit again, because it also depends on files that it does not change.
+ * @throws Failure if the result differs from the offer
+ */
 function recomputeEdit(context: CommandContext, file: string, offeredEdit: OfferedEdit) {
   const { project, running } = checkProject(context, file);
   const problem = project.problems.find(
@@ -236,7 +239,7 @@ async function hasNoContainers(
   }
 }
 
-/** Says what a fix costs, before any file is changed. @throws Cancelled */
+/** Asks the user to accept the costs of a fix, before any file is changed. @throws Cancelled */
 const confirmCost = (costs: readonly Text[]): Promise<unknown> =>
   askInDialog(t('Apply this fix?'), costs.map(localize).join('\n\n'), t('Apply'));
 
@@ -259,7 +262,7 @@ const unsavedChangesFailure = (documents: readonly TextDocument[]): Failure =>
  * Changes files as typing would: the edit is unsaved, and can be undone.
  * @param inputs all files of their project
  * @param savingFileKey the `fileKey` of the file whose saving has asked for the edit
- * @throws Failure if one of them has changed, or they could not be saved together
+ * @throws Failure if one of the files has changed, or they could not be saved together
  */
 async function editFiles(
   files: readonly PatchedFile[],

@@ -21,11 +21,14 @@ export interface ProblemMarker {
   readonly lines: readonly string[];
 }
 
-/** Equal for a problem as both checks find it. */
+/** A key that is the same for a problem, whichever of the two checks has found it. */
 export const problemKey = (rule: string | undefined, { file, line }: FilePosition): string =>
   `${rule} ${line} ${fileKey(file)}`;
 
-/** Where both have found a problem, that of the running project is shown: it also says what the servers suffer now. */
+/**
+ * Where both checks have found a problem, the marker of the running project is shown: it also says how the servers are
+ * affected.
+ */
 export function collectProblemMarkers(
   projects: readonly CheckedProject[],
   running: readonly RunningProject[],
@@ -45,7 +48,7 @@ export function collectProblemMarkers(
       ...unreadableProjectMarkers(project),
     ];
   });
-  // What is certain from the files stays an error while the servers happen to work.
+  // An error that is certain from the files stays an error, even while the servers happen to work.
   const errorKeys = new Set(
     lintMarkers.filter(({ isError }) => isError).map(({ rule, place }) => problemKey(rule, place)),
   );
@@ -92,7 +95,7 @@ function lintMarker(problem: LintProblem, running: readonly RunningProject[]): P
   return { place, rule, isError: severity === 'error', lines: [what, ...advice].map(localize) };
 }
 
-/** Without it, an empty Problems would say that all is well. */
+/** Without this marker, an empty Problems view would suggest that all is well. */
 function unreadableProjectMarkers({ file, failure, isRelevant }: CheckedProject): ProblemMarker[] {
   if (!failure || !isRelevant) return [];
   const location =

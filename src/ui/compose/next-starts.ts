@@ -15,7 +15,7 @@ export interface CheckedNextStart {
   readonly findings: readonly Finding[];
 }
 
-/** The files that its problems and its patch depend on. */
+/** The files that the problems and the patch of a next start depend on. */
 export const inputFilesOf = ({ files, problems, patch }: NextStart): string[] => [
   ...files,
   ...problems.flatMap(({ places }) => places.map(({ file }) => file)),
@@ -36,7 +36,7 @@ const fingerprintOf = ({ nodes }: TopologySnapshot, findings: readonly Finding[]
 /** Keeps the next start of each Compose project that is being viewed up to date. */
 export class NextStarts implements Disposable {
   readonly #byTopology = new Map<string, CheckedNextStart>();
-  /** By topology: its state at the last look, and whether that has been checked. */
+  /** By topology: its fingerprint at the last poll, and whether that state has been checked. */
   readonly #lastPolled = new Map<string, { readonly fingerprint: string; readonly isChecked: boolean }>();
   /** By topology: the check that began last. */
   readonly #latestChecks = new Map<string, Promise<unknown>>();

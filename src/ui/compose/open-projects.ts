@@ -14,7 +14,10 @@ export class OpenProjects implements Disposable {
   readonly #watcher = new InputWatcher((uri) => this.#onFileChanged(uri));
   readonly #disposables: Disposable;
 
-  /** @param onChange is told that {@link current} may give another result, and whether more changes are likely to follow */
+  /**
+   * @param onChange is called when {@link current} may give another result, with whether more changes are likely to
+   * follow
+   */
   constructor(
     private readonly log: Log,
     private readonly onChange: (isEdit: boolean) => void,
@@ -34,7 +37,7 @@ export class OpenProjects implements Disposable {
     );
   }
 
-  /** Checks those again whose files have changed. */
+  /** Returns the projects, and first checks again those whose files have changed. */
   current(): CheckedProject[] {
     const inTabs = settings.isLintEnabled() ? fileKeysInTabs() : new Set<string>();
     for (const [file, project] of this.#projectsByFile)

@@ -30,7 +30,7 @@ export interface PatchReason {
   readonly rule: string;
   readonly what: Text;
   readonly place: FilePosition | undefined;
-  /** Each of its edits in words. */
+  /** A description of each edit that cures the problem. */
   readonly cure: readonly Text[];
 }
 
@@ -83,7 +83,7 @@ export async function showPatchPreview(preview: PatchPreview): Promise<void> {
   else await commands.executeCommand('vscode.changes', title, diffEntries);
 }
 
-/** Each stands below the edit that is nearest to its problem, and the cautions below the first. */
+/** Shows each reason below the edit that is nearest to its problem, and the cautions below the first edit. */
 function showReasons(
   { files, reasons, cautions }: PatchPreview,
   patchedUriOf: (file: PatchedFile) => Uri,

@@ -26,7 +26,7 @@ import { isBeingSavedWithProject } from './save-together';
 
 export const FIX_ALL_KIND = CodeActionKind.SourceFixAll.append('redisTopologyLab');
 
-/** What a code action has offered, with the files as it would leave them. */
+/** The edit that a code action has offered, with the files as it would leave them. */
 export type OfferedEdit = { readonly files: readonly PatchedFile[] } & (
   | { readonly kind: 'all' }
   /** `saving`: the {@link fileKey} of the file whose saving has asked for it. */
@@ -41,7 +41,7 @@ export interface CodeActionRequest {
   readonly context: CodeActionContext;
 }
 
-/** A project's files, with what the checks of its containers have found. */
+/** The check of a project's files, with the checks of its containers. */
 export interface ProjectChecks {
   readonly project: CheckedProject;
   readonly running: readonly RunningProject[];
@@ -146,7 +146,7 @@ function singleFixActions(
   const { project } = checks;
   if (!problem.mayBeFixed) return [];
   const fix = findAllowedFix(checks, problem);
-  // That no edit is possible shows only now, so the problem's message does not have the cure.
+  // Only the attempt shows that no edit is possible, so the problem's message does not have the cure.
   if (!fix) {
     const title = whyFixIsWithheld(checks, problem)
       ? t('Show why {0} is not fixed automatically', problem.rule)
@@ -205,7 +205,7 @@ function patchActions(running: RunningProject): CodeAction[] {
   ];
 }
 
-/** Without diagnostics, with which VS Code would list it before Fix All. */
+/** The action has no diagnostics, because VS Code would then list it before Fix All. */
 function ignoreProblemActions(project: CheckedProject, problem: LintProblem): CodeAction[] {
   const files = project.filesWithIgnoreComments(problem);
   if (!files) return [];

@@ -19,11 +19,14 @@ interface FixedFile {
 
 const fixedFiles = new Map<TextDocument, FixedFile>();
 
-/** Whether saving it would save more than a fix. */
+/** Whether saving the document would save more than a fix. */
 export const hasUserEdits = (document: TextDocument): boolean =>
   document.isDirty && !fixedFiles.get(document)?.textsWithoutUserEdits.includes(document.getText());
 
-/** Such a save must not start a fix of its own, which would bring back one that was undone. */
+/**
+ * Whether a file is being saved because another file of its project was. Such a save must not start a fix of its own,
+ * which would bring back one that was undone.
+ */
 export const isBeingSavedWithProject = (key: string): boolean =>
   [...fixedFiles].some(([{ uri }, { state }]) => state === 'saving' && uri.toString() === key);
 
@@ -61,7 +64,7 @@ export const saveOffer = (documents: readonly TextDocument[]): Offer => ({
   },
 });
 
-/** @param onChange is told that {@link unsavedFixedDocuments} may give another result */
+/** @param onChange is called when {@link unsavedFixedDocuments} may give another result */
 export function saveFixedFilesTogether(log: Log, onChange: () => void): Disposable {
   return Disposable.from(
     // Only after the save: if that fails, none of the files is saved.

@@ -70,7 +70,7 @@ export function changedLineNear(file: FileVersions, line: number): number {
   return candidates.sort((a, b) => a.distance - b.distance)[0]?.last ?? 0;
 }
 
-/** By word: how many more of it there are afterwards. */
+/** The change in each word's count. */
 function wordCountChanges({ before, after }: FileVersions): Map<string, number> {
   const countChanges = new Map<string, number>();
   const addWords = (content: string, step: number): void => {
@@ -84,7 +84,7 @@ function wordCountChanges({ before, after }: FileVersions): Map<string, number> 
 
 /**
  * Whether a larger change adds and removes all the words that a smaller one does. They may start from different texts.
- * @param allowedExtraWords words that the smaller one alone may add
+ * @param allowedExtraWords words that the smaller change alone may add
  */
 export function isChangeContainedIn(
   part: FileVersions,

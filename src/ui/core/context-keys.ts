@@ -140,7 +140,10 @@ function watchTopologyFiles(onResult: (hasFiles: boolean) => void, log: Log): Di
   );
 }
 
-/** For what no snapshot tells: new terminals have a topology's address, the active tab previews a patch, a check runs. */
+/**
+ * Sets a key that no snapshot decides: new terminals have a topology's address, the active tab previews a patch, or a
+ * cluster check runs.
+ */
 export function setContextKey(
   key: 'inTerminals' | 'previewsPatch' | 'checkingCluster',
   value: boolean,

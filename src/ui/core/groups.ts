@@ -11,8 +11,8 @@ import { settings } from './settings';
 type CommandName = CommandId extends `redisTopologyLab.${infer Rest}` ? Rest : never;
 
 /**
- * Commands that one key binding offers together, each with the word that says whether it is possible. The Command Palette
- * lists them one by one instead.
+ * Commands that one key binding offers together, each with the capability that it needs. The Command Palette lists them
+ * one by one instead.
  */
 type CommandGroup = Readonly<Partial<Record<CommandName, string>>>;
 
@@ -86,7 +86,7 @@ export const COMMAND_GROUPS = {
   },
 } as const satisfies Partial<Record<CommandName, CommandGroup>>;
 
-/** The words of the context key `can`, and those that only groups need. */
+/** The capabilities in the context key `can`, and those that only groups need. */
 const groupCapabilities = ({
   sessions,
   migrations,

@@ -19,8 +19,9 @@ interface CursorMcp {
 const SERVER_NAME = 'redis-topology-lab';
 
 /**
- * Offers the tools for assistants as an MCP server to an editor that wants them like that.
- * @returns undefined if it does not, as VS Code, whose assistant uses the tools that extensions register
+ * Offers the tools for assistants as an MCP server, if the editor takes them in that form.
+ * @returns undefined for an editor that does not, such as VS Code, whose assistant uses the tools that extensions
+ * register
  */
 export function registerMcpServer(extensionPath: string): vscode.Disposable | undefined {
   const { cursor } = vscode as typeof vscode & { readonly cursor?: { readonly mcp?: CursorMcp } };

@@ -16,7 +16,7 @@ export const RUNS_LOCALLY_MESSAGE: Text = text(
 
 const NOTICE_SHOWN_KEY = 'toldOfRemoteWindow';
 
-/** Says that once, when a Compose file is opened or an engine is first used. */
+/** Shows {@link RUNS_LOCALLY_MESSAGE} once, when a Compose file is opened or an engine is first used. */
 export function explainRemoteWindow(
   { globalState, extension }: ExtensionContext,
   sessions: EngineSessions,

@@ -7,7 +7,7 @@ import { collectNotices } from './dialogs/notices';
 import { failureSentence, t } from './localize';
 import { askForRegistryPrefix } from './registry-prefix';
 
-/** A failure as the user was told it, with a button for each remedy. */
+/** A failure as it was shown to the user, with a button for each remedy. */
 interface ShownFailure {
   readonly message: string;
   readonly remedies: readonly Offer[];
@@ -57,7 +57,7 @@ export async function runCommand(
 }
 
 interface FailedAttempt {
-  /** What the remedies apply to: the id of a topology or a node, if known. */
+  /** The id of the topology or node that the remedies apply to, if known. */
   readonly on?: unknown;
   /** Runs the failed command again. Without it, there is no Try Again. */
   readonly retry?: Offer['run'];

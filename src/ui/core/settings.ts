@@ -40,10 +40,10 @@ export const settings = {
   setAdditionalEngines: (engines: readonly string[]): Promise<void> =>
     writeUserSetting('docker.contexts', engines),
 
-  /** As the user has written it. In Restricted Mode, VS Code leaves out that of the workspace. */
+  /** The prefix as the user has written it. In Restricted Mode, VS Code leaves out the workspace's value. */
   registryPrefix: (): string => String(readSetting<unknown>('registryPrefix', '') ?? ''),
 
-  /** Writes it where it takes effect. */
+  /** Writes the prefix to the scope where it takes effect. */
   setRegistryPrefix: (value: string): Promise<void> =>
     workspace.isTrusted
       ? writeEffectiveSetting('registryPrefix', value)

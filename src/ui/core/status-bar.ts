@@ -106,9 +106,7 @@ function statusOf(
   };
 }
 
-/**
- * What is wrong with a topology, the worst only; undefined if nothing is. An outage is told as it is in the dashboard.
- */
+/** Describes the worst problem of a topology; undefined if it has none. An outage is worded as in the dashboard. */
 function describeWorstProblem(
   topology: TopologySnapshot,
   { health: { level, sentence }, findings, doing, isExplained }: DisplayState,

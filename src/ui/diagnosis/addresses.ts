@@ -248,7 +248,7 @@ async function askForNamespace({ log }: CommandContext): Promise<PodQuery> {
   return { context, namespace: namespace.trim() };
 }
 
-/** Asks only if a server needs them. @throws Cancelled */
+/** Asks whether the pods' Secrets may be read, but only if a server needs them. @throws Cancelled */
 async function askToReadSecrets({ routes }: PodSurvey): Promise<boolean> {
   const lockedRoutes = routes.filter(
     ({ answer }) => answer.kind === 'notAsked' && answer.reason === 'noConsent',

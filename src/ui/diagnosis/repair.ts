@@ -169,7 +169,7 @@ async function showRepairResult(context: CommandContext, result: RepairOutcome):
   else warnOfNextStart(context, result.examinedTopology.id, nextStart);
 }
 
-/** For servers whose files we cannot read. The activity keeps the advice. */
+/** Shows the edits for servers whose files we cannot read, and keeps that advice in the activity. */
 function showManualEdits(
   { notify, activity }: CommandContext,
   { examinedTopology, edits }: RepairOutcome,

@@ -78,7 +78,7 @@ async function wantsExerciseReport(): Promise<boolean> {
   return (await quickPick(kinds, { placeHolder: t('Select a report') })).isExercise;
 }
 
-/** @param currentExercise the one that the command was run on @throws Failure, Cancelled */
+/** @param currentExercise the exercise that the command was run on @throws Failure, Cancelled */
 async function saveExercises(
   context: CommandContext,
   allExercises: readonly ExerciseInProgress[],

@@ -93,7 +93,7 @@ export class SavedAddresses extends AddressMonitor {
     this.watch(survey);
   }
 
-  /** @param id that of a topology that is watched by address, or of a namespace */
+  /** @param id the id of a topology that is watched by address, or of a namespace */
   async remove(id: string): Promise<void> {
     const { [id]: namespace, ...others } = readSavedNamespaces(this.#storage);
     await (namespace

@@ -26,7 +26,7 @@ import {
 import { scriptStep } from './drill-script';
 import { validateRequestUrl } from './offer-url';
 
-/** What the summary needs to know. */
+/** The context that the summary of a drill needs. */
 export interface DrillChoiceContext {
   readonly topology: TopologySnapshot;
   readonly state: Memento;

@@ -13,11 +13,11 @@ import { askSteps, type PromptChoice, type PromptStep, validationError } from '.
 
 /** How to run a program of the user's. */
 export interface ChosenProgram {
-  /** For the system's shell. */
+  /** The command line, for the system's shell. */
   readonly line: string;
   /** The path of the folder to run it in. */
   readonly folder: string;
-  /** Where it gets requests, if it is a web server. */
+  /** The URL at which the program gets requests, if it is a web server. */
   readonly url?: string | undefined;
 }
 
@@ -34,10 +34,10 @@ const PROGRAMS_KEY = 'drill.programs';
 
 const MAX_PROGRAMS = 5;
 
-/** As many as the activity keeps. */
+/** The activity keeps the same number of drills. */
 const MAX_DRILLS = 20;
 
-/** The most recent first. */
+/** The programs of earlier drills, the most recent first. */
 export const rememberedPrograms = (workspaceState: Memento): readonly RememberedProgram[] =>
   readDrilledPrograms(workspaceState.get<readonly RememberedProgram[]>(PROGRAMS_KEY));
 
@@ -59,7 +59,7 @@ export async function rememberProgram(
   await workspaceState.update(PROGRAMS_KEY, [{ ...program, drills }, ...others].slice(0, MAX_PROGRAMS));
 }
 
-/** For a program that no longer works. */
+/** Forgets a program that no longer works. */
 export async function forgetProgram(workspaceState: Memento, program: ChosenProgram): Promise<void> {
   const others = rememberedPrograms(workspaceState).filter((one) => !isSameProgram(one, program));
   await workspaceState.update(PROGRAMS_KEY, others);
@@ -141,7 +141,7 @@ interface WorkspaceScript {
   readonly keepsRunning: boolean;
 }
 
-/** Those that keep running come first. */
+/** The scripts of all folders. Those that keep running come first. */
 const findWorkspaceScripts = async (folders: readonly Uri[]): Promise<WorkspaceScript[]> =>
   (await Promise.all(folders.map(findFolderScripts)))
     .flat()

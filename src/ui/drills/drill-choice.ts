@@ -12,7 +12,7 @@ import { type ChosenProgram, defaultProgram, rememberedPrograms } from './choose
 /** How the program of a drill finds the master. */
 export type ProgramConnection = 'endpoint' | 'nodes';
 
-/** The usual one comes first. */
+/** The ways to connect to each shape. The default comes first. */
 export const CONNECTIONS_BY_SHAPE: Readonly<
   Record<Shape, readonly [ProgramConnection, ...ProgramConnection[]]>
 > = {
@@ -21,7 +21,7 @@ export const CONNECTIONS_BY_SHAPE: Readonly<
   cluster: ['nodes'],
 };
 
-/** What the summary of a drill shows. */
+/** The answers that the summary of a drill shows. */
 export interface DrillChoice {
   /** Undefined: only the test clients work. */
   readonly program: ChosenProgram | undefined;
@@ -49,7 +49,7 @@ export function connectionAdvice(shape: Shape, { connection }: DrillChoice): Tex
     : undefined;
 }
 
-/** What to ask again after a program did not get to work. @param isIdle false if it has exited */
+/** The question to ask again after a program did not get to work. @param isIdle false if the program has exited */
 export function startProblemOf(shape: Shape, choice: DrillChoice, isIdle: boolean): ProgramStartProblem {
   if (isIdle) return { field: 'url', url: choice.program?.url };
   return { field: connectionAdvice(shape, choice) ? 'connection' : 'program' };

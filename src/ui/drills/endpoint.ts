@@ -19,7 +19,7 @@ const CHECK_INTERVAL_MS = 1000;
 interface WindowEndpoint extends Pick<DrilledEndpoint, 'endpoint'> {
   readonly address: Address;
   readonly variables: Readonly<Record<string, string>>;
-  /** Shows its address, and what can be done with it. */
+  /** Shows a notification with the endpoint's address and its actions. */
   showNotification(): void;
 }
 

@@ -4,7 +4,7 @@ import { parseRequestUrl } from '../../drills/drill/with-programs/request-load';
 import { t } from '../core/localize';
 import { askForLine, validationError } from '../topologies/wizard/prompt';
 
-/** A program that works without requests has begun to by then, and is not asked about. ms */
+/** A program that works without requests has begun to work by then, so no URL is offered for it. ms */
 const OFFER_DELAY_MS = 2000;
 
 /** An empty answer means that no requests are sent. */

@@ -83,7 +83,7 @@ export class ProgramTerminal implements Pseudoterminal {
 
   constructor(private readonly label: string) {}
 
-  /** With `words`, no shell is involved, and `line` is only shown. @throws Failure */
+  /** With `commandArgs`, no shell is involved, and `line` is only shown. @throws Failure */
   async start(
     { line, folder, words: commandArgs }: ChosenProgram & { readonly words?: readonly [string, ...string[]] },
     variables: Readonly<Record<string, string>>,

@@ -11,7 +11,7 @@ import { localize, t } from '../core/localize';
 
 const WATCH_COMMAND: CommandId = 'redisTopologyLab.watchPrograms';
 
-/** What ends the watches of this window, by topology id. */
+/** The controllers that end the watches of this window, by topology id. */
 const watches = new Map<string, AbortController>();
 
 /** Stops the watch of a topology. @returns whether there was one */

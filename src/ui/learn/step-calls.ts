@@ -14,7 +14,10 @@ import { runCommand } from '../core/run-command';
 import { restartExerciseCommand } from './exercise';
 import { stepStatuses } from './step-statuses';
 
-/** By topology id: what stops the watching of an open dashboard, and the actions that are running. */
+/**
+ * By topology id: the function that stops the watch of an open dashboard, and the controller of the actions that are
+ * running.
+ */
 const watches = new Map<string, () => void>();
 const runningActions = new Map<string, AbortController>();
 

@@ -8,7 +8,7 @@ const changeEmitter = new Emitter<string>();
 export const stepStatuses = {
   onChange: changeEmitter.subscribe,
   of: (topologyId: string): StepStatus | undefined => statuses.get(topologyId),
-  /** What is known about an earlier step goes, and news of one comes too late. */
+  /** Drops the status of an earlier step, and ignores a late change to an earlier step. */
   update(topologyId: string, change: StepStatus): void {
     const current = statuses.get(topologyId);
     if (current && current.step > change.step) return;

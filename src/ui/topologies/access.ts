@@ -101,7 +101,7 @@ async function chooseClientLocation(
   return quickPick(items, { placeHolder: t('Where does the client run?') });
 }
 
-/** What was copied, and what else the code needs to work. */
+/** The message that says what was copied, and what else the code needs to work. */
 function copiedCodeMessage(
   client: CodeGenerator,
   code: string,

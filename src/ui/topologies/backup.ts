@@ -211,7 +211,7 @@ async function pickBackupsToDelete(
 }
 
 /**
- * The backup that is meant, or else one that the user picks from a list, in which others can be deleted.
+ * The backup with the given id, or else one that the user picks from a list, in which others can be deleted.
  * @throws Failure, Cancelled
  */
 async function pickBackup(monitor: EngineMonitor, title: string, backupId?: string): Promise<Backup> {
@@ -258,7 +258,8 @@ type RestoreChoice =
   { readonly how: 'new' } | { readonly how: 'keys' | 'all'; readonly target: TopologySnapshot };
 
 /**
- * Asks where and how to restore a backup. What replaces all data comes last, so that Enter does not choose it.
+ * Asks where and how to restore a backup. The choices that replace all data come last, so that Enter does not choose
+ * them.
  * @param clickedTopology the only topology to offer
  * @throws Failure, Cancelled
  */

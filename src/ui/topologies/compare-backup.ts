@@ -29,7 +29,7 @@ import { withNotificationProgress } from '../core/dialogs/progress';
 import { localize, t } from '../core/localize';
 import { queryLoaded } from './loaded';
 
-/** For each kind of difference. VS Code takes seconds to show a list that is much longer. */
+/** The limit for each kind of difference. VS Code takes seconds to show a list that is much longer. */
 const MAX_LISTED_KEYS = 2000;
 
 interface DifferenceItem extends QuickPickItem {

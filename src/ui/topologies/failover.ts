@@ -98,7 +98,7 @@ async function chooseShard(topology: TopologySnapshot): Promise<Shard> {
   return picked.shard;
 }
 
-/** Who can take over, and which slots. */
+/** Names the replicas that can take over, and the shard's slots. */
 function describeShard({ master, replicas }: Shard): string {
   const successors =
     replicas.length > 0 ? `→ ${joinNames(replicas.map(({ name }) => name))}` : t('no replica');

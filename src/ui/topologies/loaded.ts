@@ -5,7 +5,7 @@ import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import type { CommandContext } from '../core/command-context';
 import { withNotificationProgress } from '../core/dialogs/progress';
 
-/** Queries a topology, and waits for the loading nodes that an activity needs. @throws Failure, Cancelled */
+/** Queries a topology, and waits for the loading nodes that an operation needs. @throws Failure, Cancelled */
 export async function queryLoaded(
   context: CommandContext,
   topologyId: string,

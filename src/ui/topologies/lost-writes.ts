@@ -15,7 +15,10 @@ import { t } from '../core/localize';
 /** More rows make the preview slow, and nobody reads that far. */
 const MAX_ROWS = 10_000;
 
-/** Takes the topology, and the id of one loss in its activity. Without that, it lists what is at stake or not dismissed. */
+/**
+ * Takes the topology, and the id of one loss in its activity. Without that id, it lists the writes at stake and the
+ * losses that are not dismissed.
+ */
 export const showLostWritesCommand: CommandHandler = async (baseContext, [topologyId, entryId]) => {
   const prompt = text('Select a topology to show its lost writes');
   const { context, topology: pickedTopology } = await pickTopology(

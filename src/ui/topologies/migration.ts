@@ -151,8 +151,8 @@ export function offerToMoveSlotsBack(
 
 /**
  * Runs a migration with a notification that shows its progress and can cancel it, even if no dashboard is open. The
- * dashboard and the timeline record the outcome.
- * @throws what `act` throws
+ * dashboard and the activity record the outcome.
+ * @throws what `migrate` throws
  */
 async function runMigrationWithProgress(
   context: CommandContext,

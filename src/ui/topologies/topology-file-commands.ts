@@ -103,7 +103,7 @@ async function pickTopologyFile(): Promise<Uri> {
 
 const NOT_TRUSTED_MESSAGE = text('Topology files are not used in Restricted Mode');
 
-/** What decides which programs run, how, and which of the user's files they get. */
+/** Serializes the settings that decide which programs run, how, and which of the user's files they get. */
 const consentFingerprint = ({ image, extraConfig }: Spec, seed?: Seed): string =>
   JSON.stringify([image, extraConfig, ...(seed?.paths ?? [])]);
 

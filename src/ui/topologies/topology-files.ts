@@ -33,7 +33,7 @@ const codeLens = (
   ...args: unknown[]
 ): CodeLens => new CodeLens(new Range(0, 0, 0, 0), { title, command, arguments: args });
 
-/** The lenses for what a file says, or one that tells why it cannot be read. */
+/** The lenses for a file's contents, or one that says why the file cannot be read. */
 async function lensesOf<Parsed extends object>(
   document: TextDocument,
   format: JsonFileFormat<Parsed>,

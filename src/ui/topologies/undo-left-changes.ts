@@ -1,7 +1,7 @@
 import { checkLeftoverChanges } from '../../topologies/temporary-changes/check-left-changes';
 import type { CommandContext } from '../core/command-context';
 
-/** When this window last tried, by the id of the topology, in ms. */
+/** The time of this window's last attempt, by topology id, in ms. */
 const lastAttemptAt = new Map<string, number>();
 
 /** Each attempt causes listings, which lead here again, also if a node keeps failing. In ms. */

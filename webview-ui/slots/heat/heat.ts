@@ -17,7 +17,7 @@ let chosenMode: RibbonMode | undefined;
 /** Delay between queries until the user chooses a metric: each answer has 16,384 rows. ms */
 const BACKGROUND_POLL_INTERVAL_MS = 10_000;
 
-/** The same while the console has written since the last query, ms. */
+/** Delay between queries while the console has written since the last one, ms. */
 const OUTDATED_POLL_INTERVAL_MS = 500;
 
 /** How many writes the console has made, and how many of them the latest answer knows of. */

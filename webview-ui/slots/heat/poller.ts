@@ -4,11 +4,11 @@ import { t } from '../../l10n';
 /** Delay between an answer and the next query, ms. Rates are averages over this interval. */
 export const POLL_INTERVAL_MS = 3000;
 
-/** What is known from the latest answer. */
+/** The state of the polling after the latest answer. */
 export type PollState<T> =
   | { readonly kind: 'asking' }
   | { readonly kind: 'refused'; readonly why: string }
-  /** `before`: the previous answer, for instance to compute rates. */
+  /** `previous`: the answer before the current one, for instance to compute rates. */
   | { readonly kind: 'told'; readonly current: T; readonly previous: T | undefined };
 
 const INITIAL_STATE = { kind: 'asking' } as const;
@@ -16,7 +16,7 @@ type Query = () => Promise<CallResult>;
 
 /**
  * Queries the extension repeatedly while the answers are shown, one query at a time. Every render that shows them must
- * call `want`; without that call the polling ends.
+ * call `keepPolling`; without that call the polling ends.
  */
 export class Poller<T> {
   readonly #isAnswer: (value: unknown) => value is T;

@@ -14,7 +14,10 @@ import {
 } from './typed-line';
 import { formatCommandArgs } from './usage-error';
 
-/** Words of other tools, and what ours is called. `shop` stands for the word after them. */
+/**
+ * The command names of other tools, each with a hint that names ours. `shop` stands for the word that the user typed
+ * next.
+ */
 const HINTS_BY_FOREIGN_COMMAND: Readonly<Record<string, string>> = {
   'create|new|init': 'To create a topology: redis-topology-lab up shop --shape sentinel',
   'rm|remove|delete|destroy': 'To remove a topology with its data: redis-topology-lab down shop',
@@ -102,7 +105,6 @@ function correctCommandLine(
 /** Unknown options that may be followed by a password. */
 const SECRET_FLAG = /^-[ap]$|^--(?!ask)[\w-]*(?:pas|pw|auth|secret|token)[\w-]*$/i;
 
-/** Corrects mistyped flags. */
 function correctMistypedFlags(command: Command): string[] {
   const args = typedArgsOf(command);
   // The `cli` command passes options that we do not know, such as --scan, on to redis-cli. They are not typos.

@@ -12,7 +12,7 @@ export interface CommandLinePart {
 
 export const isOperand = ({ flag }: CommandLinePart): boolean => flag === undefined;
 
-/** The words after a command's name, without the options that every command has. */
+/** The arguments after a command's name, without the options that every command has. */
 export const typedArgsOf = (command: Command): string[] => command.parent?.args.slice(1) ?? [];
 
 export const optionsWithInherited = (command: Command): Option[] => [
@@ -38,7 +38,7 @@ export function parseCommandLineParts(
   return [{ flag, option, value: attachedValue ?? rest.shift() }, ...parseCommandLineParts(command, rest)];
 }
 
-/** What the user agreed to was another command. */
+/** These flags are left out of examples, because the user's consent was for another command. */
 const CONSENT_FLAGS: readonly (string | undefined)[] = ['--yes', '--accept-loss'];
 
 /** The arguments of an example. */

@@ -7,7 +7,7 @@ import { exampleSentence, optionsToRepeat } from '../options';
 
 interface UsageErrorOptions {
   readonly why?: string | undefined;
-  /** What could be given, such as the masters. */
+  /** The values that could be given, such as the masters. */
   readonly choices?: Text | undefined;
   /** The arguments of a command that works. */
   readonly example: readonly string[];

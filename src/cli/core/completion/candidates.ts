@@ -73,7 +73,7 @@ export async function completionCandidates(
   const [, ...typedWords] = splitUnfinishedLine(line);
   const words = typedWords.flatMap(splitAtEquals);
   const prefix = words.pop() ?? '';
-  // What follows is the user's program.
+  // The words after `--` are the user's program.
   if (words.includes('--')) return [];
   const candidates = await allCandidates(parseWords(program, words), prefix, listNames);
   const lastWord = typedWords.at(-1) ?? '';

@@ -10,7 +10,7 @@ import { createApplication } from '../application';
 import { completionCandidates, type ListTopologyNames } from './candidates';
 import { COMPLETION_SCRIPTS, type CompletionShell } from './scripts';
 
-/** How long to look for topologies that were created elsewhere. The shell is frozen meanwhile. ms */
+/** How long to look for topologies that were created elsewhere. The shell is frozen meanwhile. */
 const DISCOVERY_TIMEOUT_MS = 2000;
 
 const SETUP_HELP = `

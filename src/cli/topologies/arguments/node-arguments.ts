@@ -11,7 +11,7 @@ import { type CliInvocation, type CommandTraits, runCliCommand } from '../../cor
 import { ambiguousNodeError, exampleNode, explainUnclearNode } from './wrong-nodes';
 
 interface NodeOperands {
-  /** The first one: a topology, or a node. */
+  /** The first operand: the name of a topology, or of a node. */
   readonly name: string | undefined;
   readonly nodes: readonly string[];
 }
@@ -22,7 +22,7 @@ type NodeCommandHandler<Nodes = readonly string[]> = (
   nodes: Nodes,
 ) => Promise<unknown>;
 
-/** The topology of a node. @throws UsageError if several have one of that name */
+/** The topology of a node. @throws UsageError if several topologies have a node of that name */
 function findTopologyOfNode(
   node: NodeInsteadOfTopology,
   invocation: CliInvocation,
@@ -33,7 +33,7 @@ function findTopologyOfNode(
   return openTopologyForCommand(invocation, topology.id);
 }
 
-/** A topology comes first: its name has always meant it, also if a node has the same. */
+/** If a topology and a node have the same name, the topology wins. */
 async function resolveOperands(
   invocation: CliInvocation,
   { name, nodes }: NodeOperands,
@@ -61,7 +61,7 @@ async function resolveOperands(
   }
 }
 
-/** Finds the topology of the operands, and does the work on it. @throws Failure, Cancelled */
+/** Finds the topology of the operands, and runs the handler on it. @throws Failure, Cancelled */
 export async function runOnNodes(
   invocation: CliInvocation,
   operands: NodeOperands,
@@ -75,7 +75,7 @@ export async function runOnNodes(
   }
 }
 
-/** Commander passes an optional node as a word, and several as a list. */
+/** Commander passes an optional node as a string, and several as an array. */
 type NodeCommandAction = (
   name: string | undefined,
   nodeArgs: string | string[] | undefined,

@@ -11,7 +11,7 @@ export interface RequestFlags {
   readonly requestStatus?: readonly number[];
 }
 
-/** Fewer would take longer to show a recovery than a drill waits. */
+/** At a lower rate, a recovery would take longer to show than a drill waits. */
 const RATE_LIMITS = { min: 0.5, max: 100 };
 
 export function parseRequestUrlOption(input: string): URL {

@@ -27,8 +27,8 @@ export const defaultClientFields = (shape: unknown, engine = ''): TopologyFields
   shape === 'cluster' && !engine.startsWith(SWARM_PREFIX) ? { clients: 'host' } : {};
 
 /**
- * Reads fields into a spec, with {@link defaultClientFields} unless they say otherwise.
- * @param engine as asked for
+ * Reads fields into a spec, with {@link defaultClientFields} unless the fields say where the clients run.
+ * @param engine the engine that the user asked for
  * @throws Failure that says which field is wrong and why
  */
 export function specWithDefaults(fields: TopologyFields, defaultName: string, engine = ''): Spec {
@@ -46,7 +46,7 @@ export const collectSetOption = (assignment: string, previous: TopologyFields = 
   const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(assignment) ?? [];
   if (name === undefined) throw new InvalidArgumentError('Use field=value.');
   const json = parseJson(value);
-  // What is not JSON is a string, so `--set shape=cluster` works without quotes around cluster.
+  // A value that is not JSON is a string, so `--set shape=cluster` works without quotes around cluster.
   return { ...previous, [name]: json === undefined ? value : json };
 };
 
@@ -133,7 +133,10 @@ export interface CliUpRequest extends UpRequest {
   readonly file?: { readonly path: string; readonly fields: TopologyFields };
 }
 
-/** The topology that a command's options describe, or that a file describes with what they change. @throws Failure */
+/**
+ * The topology that a command's options describe, or that a file describes with the options applied to it.
+ * @throws Failure
+ */
 export async function buildUpRequest(
   command: Command,
   { login, options: { engine } }: Pick<CliInvocation, 'login' | 'options'>,

@@ -31,7 +31,10 @@ export const exampleNode = (nodes: readonly NodeSnapshot[]): NodeSnapshot | unde
 const noSuchNodeMessage = (flag: string, name: string): Text =>
   text('There is no node {0} for {1}', name, flag);
 
-/** Adds the flag and a line that works to the failure for a node that the user has named. Others pass. */
+/**
+ * Adds the flag and a working example to the failure about a node that the user has named. Other errors are returned
+ * unchanged.
+ */
 export function explainUnclearNode(error: unknown, command: Command, { nodes }: TopologySnapshot): unknown {
   if (!(error instanceof UnresolvedNodeName)) return error;
   const { requestedName, matches, what, why, next } = error;
@@ -78,9 +81,9 @@ export function ambiguousNodeError(
 
 /**
  * Checks the options that take a master. A node that does not respond passes: the plan says more about it.
- * @param flags those that the command will use
+ * @param flags the options that the command will use
  * @param takesRole whether `master` can stand for a node
- * @returns the command with masters in place of what is wrong, and the first error
+ * @returns the parts of the command line, with masters in place of the wrong values, and the first error
  */
 export function checkMasterOptions(
   command: Command,
@@ -120,7 +123,7 @@ export function checkMasterOptions(
   });
   const firstInvalid = masterOptions.find(({ fault }) => fault);
   if (!firstInvalid?.fault || masters.length === 0) return { parts, error: undefined };
-  // A node whose container was removed has a cure of its own.
+  // A node whose container was removed gets different advice elsewhere.
   if (topology.missing?.nodes.some(({ name }) => name === firstInvalid.value))
     return { parts, error: undefined };
   const example = exampleArgsOf(command, parts);

@@ -61,7 +61,7 @@ interface RunOptions extends SpecOptions, RunDrillOptions {
 const loadObservers = (): Promise<typeof import('../../drills/observers')> =>
   import('../../drills/observers');
 
-/** Options that mean nothing without one of some others. */
+/** Each of these options has no effect unless one of the options in its list is also given. */
 const OPTION_PREREQUISITES: Readonly<Record<string, readonly (keyof RunOptions)[]>> = {
   maxProgramOutage: ['drill'],
   hold: ['drill'],
@@ -352,7 +352,7 @@ async function runWithTopology(
       out.note(`For its logs: redis-topology-lab logs ${topology.name}`);
       out.note(`To remove it and delete its data: redis-topology-lab down ${topology.name}`);
     } else {
-      // What is left over says nothing about the program, so its result stands.
+      // A failure to remove the topology says nothing about the program, so the program's exit code stands.
       await topology.remove({ ...operation, signal: NEVER_ABORTED }).catch((error: unknown) => {
         if (!(error instanceof Failure)) throw error;
         out.warn(text('{0}', failureMessage(error)));

@@ -1,14 +1,14 @@
 type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
-/** Those that only some topologies have, with or without `--spring`. */
+/** The variables that only some topologies have, with or without `--spring`. */
 const OPTIONAL_VARIABLE_PATTERN =
   /^REDIS_(?:SENTINELS|SENTINEL_MASTER|CLUSTER_NODES|USERNAME|PASSWORD|CA_FILE|NAT_MAP|CONTAINER_URL)$/;
 const OPTIONAL_SPRING_VARIABLE_PATTERN =
   /^SPRING_DATA_REDIS_(?:USERNAME|PASSWORD|CLUSTER_NODES|SENTINEL_(?:MASTER|NODES|USERNAME|PASSWORD)|SSL_BUNDLE)$/;
 
 /**
- * The variables that an outer `run`, or `env` in this shell, has set for another topology, and that these do not replace.
- * Without REDIS_TOPOLOGY, they are the user's own.
+ * The variables that an outer `run`, or `env` in this shell, has set for another topology, and that `variables` does
+ * not replace. If REDIS_TOPOLOGY is not set, all variables are the user's own.
  */
 export function staleVariables(
   variables: EnvironmentVariables,

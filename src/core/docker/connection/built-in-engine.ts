@@ -31,10 +31,10 @@ export class BuiltInNotStarted extends Failure {
 
 /**
  * Starts the built-in engine unless it is already running. It keeps running after this process exits, until {@link
- * endBuiltInEngine}.
+ * stopBuiltInEngine}.
  * @param command starts its program (src/built-in-engine/main.ts); the folder is appended
  * @returns false if it was already running
- * @throws BuiltInNotStarted with the engine's own words
+ * @throws BuiltInNotStarted with the engine's own message
  */
 export async function startBuiltInEngine(command: readonly string[], folder: string): Promise<boolean> {
   if (process.platform !== 'linux') throw new BuiltInNotStarted('it runs on Linux only');
@@ -86,7 +86,7 @@ export async function removeBuiltInEngine(command: readonly string[], folder: st
   await stopBuiltInEngine(folder, true);
 }
 
-/** It is not running, or (the last two) exited during the request. */
+/** The error codes that mean that the engine is not running, or (the last two) that it exited during the request. */
 const NOT_RUNNING_CODES: readonly unknown[] = ['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'];
 
 /** The status of the engine's reply, or undefined if it is not running. */

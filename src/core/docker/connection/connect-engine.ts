@@ -94,5 +94,5 @@ function tcpTransport({ host, tls }: EngineEndpoint, { port }: URL, hostname: st
   };
 }
 
-/** Keep-alive interval, ms. Routers drop connections that are idle for much longer. */
+/** Routers drop connections that are idle for much longer than this. */
 const KEEP_ALIVE_INTERVAL_MS = 30_000;

@@ -5,7 +5,7 @@ import { text } from '../../model/text';
 import { parseJson } from '../../model/util/json';
 import { isMissingFile } from '../engine-errors';
 
-/** What tells where a user's Docker configuration is. */
+/** The values that determine where a user's Docker configuration is. */
 export interface UserEnvironment {
   readonly env: NodeJS.ProcessEnv;
   readonly home: string;
@@ -90,7 +90,7 @@ async function readStoredContexts(configFolder: string): Promise<StoredContext[]
 }
 
 async function readStoredContext(folder: string, id: string): Promise<StoredContext | undefined> {
-  // It may be no context, or only partly written. Callers show only usable ones.
+  // The folder may hold no context, or a partly written one. Callers show only usable contexts.
   const meta = parseJson(await readFile(join(folder, id, 'meta.json'), 'utf8').catch(() => undefined));
   const name = getStringProperty(meta, 'Name');
   const docker = getProperty(getProperty(meta, 'Endpoints'), 'docker');

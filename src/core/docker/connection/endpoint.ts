@@ -201,7 +201,7 @@ function podmanMachineSockets({ TMPDIR }: NodeJS.ProcessEnv): KnownSocket[] {
 
 /** The sockets that exist. An engine may no longer be listening on them. */
 export async function existingSockets(sockets: readonly KnownSocket[]): Promise<KnownSocket[]> {
-  // One that is missing, or in a folder we may not read, is of no use either way.
+  // A socket that is missing, or in a folder we may not read, is of no use either way.
   const stats = await Promise.all(sockets.map(({ path }) => stat(path).catch(() => undefined)));
   return sockets.filter((_, i) => stats[i]?.isSocket());
 }

@@ -10,16 +10,16 @@ import type { EngineTransport } from '../engine';
 import { isHangUp } from '../engine-errors';
 import { SshError, SshStream, sshArguments } from './ssh-stream';
 
-/** Time limit for logging in and getting a first reply, ms. */
+/** Time limit for logging in and getting a first reply. */
 const LOGIN_TIMEOUT_MS = 30_000;
 
 /** By default, sshd refuses logins while ten are in progress, including those of other users (MaxStartups). */
 const MAX_CONCURRENT_LOGINS = 4;
 
-/** How long to keep an unused shared login, ms. */
+/** How long to keep an unused shared login. */
 const IDLE_TIMEOUT_MS = 10_000;
 
-/** When ssh exits, its connections close a moment before we learn the reason. ms */
+/** When ssh exits, its connections close a moment before we learn the reason. */
 const EXIT_REASON_GRACE_MS = 500;
 
 /** A socket's path is limited to 104 characters, and ssh needs 17 of them for a temporary name. */

@@ -23,7 +23,7 @@ const CONNECT_TIMEOUT_S = 8;
 /** How often ssh probes a silent server, seconds. It gives up after three probes without a reply. */
 const ALIVE_INTERVAL_S = 15;
 
-/** How much of ssh's error output to keep, characters. */
+/** The number of characters of ssh's error output to keep. */
 const MAX_STDERR_LENGTH = 4000;
 
 /**

@@ -29,11 +29,10 @@ export async function runInTemporaryContainer(
     readonly volumesFrom?: string;
     /** A running container whose network it may configure. */
     readonly network?: {
-      /** The container's id. */
       readonly containerId: string;
-      /** What it is called if that fails. */
+      /** The `what` of the failure if the program cannot be run. */
       readonly what: Text;
-      /** They stay set in that network until the container stops. */
+      /** The sysctls stay set in that network until the container stops. */
       readonly sysctls: Readonly<Record<string, string>>;
     };
   },
@@ -262,7 +261,7 @@ async function attachAndStart(engine: Engine, id: string, signal?: AbortSignal):
   }
 }
 
-/** How long to wait before trying to reach an engine again, ms. */
+/** How long to wait before trying to reach an engine again. */
 const RETRY_DELAY_MS = 250;
 
 /**

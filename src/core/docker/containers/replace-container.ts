@@ -35,16 +35,16 @@ export interface ContainerReplacement {
   rollback(reason: unknown): Promise<void>;
 }
 
-/** Time for a server that saves before it exits, s. */
+/** Time for a server that saves before it exits. */
 const STOP_TIMEOUT_SECONDS = 30;
 
 /**
  * Replaces a container with a new one that has the same name, image, options, volumes, and networks, except for the
- * given differences. The old container is stopped, and keeps its name until the new one has its data. If the new one does not start, or the
- * signal is aborted before it does, everything is restored.
+ * given differences. The old container is stopped, and keeps its name until the new one has its data. If the new one
+ * does not start, or the signal is aborted before it does, everything is restored.
  * @param beforeStop called right before the old container is stopped; if it throws, nothing has been changed
  * @param copyData copies what the new container needs from the old one, before it starts
- * @param undoCopy reverts what `fill` did to shared volumes, before the old container starts again
+ * @param undoCopy reverts what `copyData` did to shared volumes, before the old container starts again
  * @throws Failure, Cancelled
  */
 export async function replaceContainer(
@@ -178,7 +178,7 @@ export interface ContainerDifference {
   readonly publish?: { readonly port: number; readonly hostIp: string };
 }
 
-/** Of `source:target:options`. On Windows, the source has a colon too, as in `C:/data:/data`. */
+/** The target in `source:target:options`. On Windows, the source has a colon too, as in `C:/data:/data`. */
 const bindTargetOf = (bind: string): string =>
   bind
     .split(':')

@@ -115,7 +115,7 @@ export async function editContainerFile(
   await replaceContainerFile(engine, id, path, file, Buffer.from(edited, 'latin1'), signal);
 }
 
-/** A script that hands over to another one. */
+/** Matches the line in which a script hands over to another one. */
 const EXEC_NEXT_SCRIPT = /\bexec\s+([\w./-]+\.sh)\s+"\$@"/;
 
 /** The engine's default search path if the image does not set one. */

@@ -12,18 +12,18 @@ import { readLogTail } from './logs';
 
 /**
  * A server saves before it exits, however long that takes, and does not exit if it cannot save. After this time the
- * engine would kill it, even if the user has canceled and works with it again. Users who cannot wait can kill it. Not -1,
- * which means forever, because Podman only accepts that since 4.7. Seconds.
+ * engine would kill it, even if the user has canceled and works with it again. Users who cannot wait can kill it. It is
+ * not -1, which means forever, because Podman only accepts that since 4.7.
  */
 const STOP_TIMEOUT_SECONDS = 1_000_000_000;
 
 /**
  * An entry point that has not yet started the server ignores signals, so SIGTERM is repeated, which does not harm a
- * server that already received it. ms
+ * server that already received it.
  */
 const SIGTERM_INTERVAL_MS = 3000;
 
-/** Each check of a server behind a shell starts a process in its container, and a save can take minutes. ms */
+/** Each check of a server behind a shell starts a process in its container, and a save can take minutes. */
 const CHECK_INTERVAL_MS = 500;
 
 /**
@@ -76,10 +76,10 @@ export async function stopServerContainer(engine: Engine, id: string, signal?: A
   return stopRequest;
 }
 
-/** By then a script that passes SIGTERM on has done so. In ms. */
+/** Within this time, a script that passes SIGTERM on has done so. */
 const SIGNAL_FORWARDING_GRACE_MS = 500;
 
-/** Whether it is a running container of the user's, which sees no processes but its own. */
+/** Whether a container is running, belongs to the user, and sees no processes but its own. */
 function isRunningUserContainer({ Config, HostConfig, State }: Dockerode.ContainerInspectInfo): boolean {
   const hasOwnPidNamespace = ['', 'private'].includes(HostConfig.PidMode ?? '');
   return (

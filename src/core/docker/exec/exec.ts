@@ -224,7 +224,7 @@ export function openTunnel(
   return openExec(engine, containerId, ['sh', '-c', tunnelScript(port, host)]);
 }
 
-/** How long a probe waits for a connection, s. */
+/** How long a probe waits for a connection. */
 const PROBE_TIMEOUT_SECONDS = 2;
 
 /**

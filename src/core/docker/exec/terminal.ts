@@ -23,7 +23,7 @@ interface TerminalOptions {
   onEnd(exitCode: number | undefined, error?: unknown): void;
 }
 
-/** The output also ends if the connection breaks. The program then keeps running, so no exit code will come. ms */
+/** The output also ends if the connection breaks. The program then keeps running, so no exit code will come. */
 const EXIT_CODE_TIMEOUT_MS = 3000;
 
 /** Ends the processes that have a variable in their environment. The engine has no request for ending an exec. */

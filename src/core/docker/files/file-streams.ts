@@ -6,7 +6,7 @@ import type { Engine } from '../engine';
 import { execInContainer, openExec } from '../exec/exec';
 import { writeFailedText } from './files';
 
-/** Allows for files of many gigabytes on a slow connection. ms */
+/** Allows for files of many gigabytes on a slow connection. */
 const TRANSFER_TIMEOUT_MS = 3_600_000;
 
 /** Runs a program with its input and output as a stream, until it is canceled or takes too long. */
@@ -88,14 +88,14 @@ if mkdir "$folder" && next && head -c 1 "$folder/$0" >/dev/null; then
 fi
 rm -rf "$folder"`;
 
-/** How long the container's shell may take for a step, ms. */
+/** How long the container's shell may take for a step. */
 const STEP_TIMEOUT_MS = 120_000;
 
 /** A file that waits in a container, beside its destination. */
 export interface StagedFile {
   /** Moves it to its destination in one step. @throws Failure */
   install(): Promise<void>;
-  /** Has it deleted, unless it was installed to stay. */
+  /** Deletes the file, unless it was installed to stay. */
   release(): void;
 }
 

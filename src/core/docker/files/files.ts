@@ -77,7 +77,10 @@ export async function readPlainFile(
   return (await readPath({ engine, containerId, path, signal }))?.file;
 }
 
-/** What is at a path, without following a link there; undefined if it does not exist. @throws Failure, Cancelled */
+/**
+ * The tar header of the entry at a path, without following a link there; undefined if it does not exist.
+ * @throws Failure, Cancelled
+ */
 export const readTarHeader = (source: ContainerPath): Promise<TarHeader | undefined> =>
   readArchive(source, BEGINNING_BYTES, firstHeader);
 
@@ -124,7 +127,7 @@ export const readFailedText = (path: string, containerId: string) =>
   text('{0} of container {1} could not be read', path, shortContainerId(containerId));
 
 /**
- * Reads the archive of a path until it ends or has `enough` bytes. Undefined if the path or container does not exist.
+ * Reads the archive of a path until it ends or has `maxBytes` bytes. Undefined if the path or container does not exist.
  * @throws Failure, also for what `unpack` throws; Cancelled
  */
 function readArchive<T>(
@@ -147,7 +150,7 @@ function readArchive<T>(
   return requestEngine(engine, readFailedText(path, containerId), send, { signal }).catch(ignoreNotFound);
 }
 
-/** What is at a path: a regular file, or something else. */
+/** The entry at a path. `file` is undefined if it is not a regular file. */
 async function unpackPath(archive: Buffer): Promise<{ file: UnpackedFile | undefined }> {
   if (archive.length > MAX_FILE_BYTES)
     throw new Error(`it is larger than ${MAX_FILE_BYTES / 1024 / 1024} MB`);
@@ -172,7 +175,7 @@ export async function readFileBeginning(
   return readArchive({ engine, containerId, path, signal }, archiveBytes, beginningOfFile);
 }
 
-/** Allows for files of several gigabytes, which pass through the engine's connection. ms */
+/** Allows for files of several gigabytes, which pass through the engine's connection. */
 const COPY_TIMEOUT_MS = 1_800_000;
 
 /**
@@ -240,7 +243,7 @@ function requestStat({ engine, containerId, path, signal }: ContainerPath): Prom
 const MOUNT_NOT_A_FOLDER_ERROR = /intended-new-root directory .* not a directory/;
 
 /**
- * Reads such a file in a container with the same mounts.
+ * Reads a file that is mounted by itself, in a container with the same mounts.
  * @param error why its archive could not be read
  * @throws that error, if it has another cause or this way fails too; Failure, Cancelled
  */

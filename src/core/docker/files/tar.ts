@@ -20,7 +20,7 @@ export interface UnpackedFile extends TarFile {
   readonly content: Buffer;
 }
 
-/** Activation and the commands that only list do without it. */
+/** The library is loaded on demand: activation and the commands that only list do not need it. */
 const loadTar = (): Promise<typeof import('modern-tar')> => import('modern-tar');
 
 /** Packs small files into an archive, after the folders. */
@@ -63,7 +63,7 @@ export async function beginningOfFile(archive: Buffer): Promise<Buffer | undefin
   return file && Buffer.from(file.data ?? []);
 }
 
-/** What an archive says about its first entry. @throws Error if it ends before that */
+/** The header of an archive's first entry. @throws Error if the archive ends before that */
 export async function firstHeader(archive: Buffer): Promise<TarHeader> {
   const [first] = await entriesIn(archive);
   if (!first) throw new Error('the archive is truncated');

@@ -2,7 +2,7 @@ import { ignoreFailure } from '../../model/failure';
 import type { Engine } from '../engine';
 import { readPlainFile, statFile } from './files';
 
-/** Times of change may be rounded to seconds, so a file that is younger could change again unnoticed. ms */
+/** Times of change may be rounded to seconds, so a file that is younger than this could change again unnoticed. */
 const MTIME_TOLERANCE_MS = 2000;
 
 const MAX_CACHED_FILES = 256;
@@ -20,7 +20,7 @@ export async function readFileCached(
   path: string,
 ): Promise<string | undefined> {
   const settledBefore = Date.now() - MTIME_TOLERANCE_MS;
-  // Reading either has another way to the file, or reports the failure.
+  // If this fails, the read below either finds another way to the file, or reports the failure.
   const stat = await statFile(engine, containerId, path).catch(ignoreFailure);
   const key = `${containerId}:${path}`;
   const version = `${stat?.bytes} ${stat?.changedAt}`;

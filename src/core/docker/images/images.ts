@@ -86,7 +86,7 @@ export function readImageBuildTime(engine: Engine, ref: string): Promise<number>
   return requestEngine(engine, text('Image {0} could not be inspected', ref), send);
 }
 
-/** Allows for large images on slow connections: the image passes through this machine. ms */
+/** Allows for large images on slow connections: the image passes through this machine. */
 const COPY_TIMEOUT_MS = 1_800_000;
 
 /** Copies an image from one engine to another. @throws Failure, Cancelled */
@@ -120,7 +120,7 @@ interface ProbeContainerOptions {
 
 /**
  * Creates a container from an image to inspect its files, and removes it afterwards.
- * @throws Failure, Cancelled, and whatever `look` throws.
+ * @throws Failure, Cancelled, and whatever `inspect` throws.
  */
 export async function withProbeContainer<T>(
   engine: Engine,

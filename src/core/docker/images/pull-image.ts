@@ -13,7 +13,7 @@ import { assertNoErrorLine, hasImage, inspectImage, listLocalImages, listRegistr
 import { findRegistryLogin } from './registry-login';
 import { mirroredNames, nameOnHub, readRegistryPrefix } from './registry-prefix';
 
-/** How long an engine may be silent during a pull, ms. */
+/** How long an engine may be silent during a pull. */
 const IDLE_TIMEOUT_MS = 120_000;
 
 interface PullOptions {
@@ -49,7 +49,9 @@ const DENIED = /denied|unauthorized|forbidden/i;
 /** How many of the engine's own images a failure names. */
 const MAX_SUGGESTED_IMAGES = 3;
 
-/** Adds what else leads to an image of Docker Hub. A stale mirror denies that an image exists, or refuses it. */
+/**
+ * Adds advice on other ways to get an image of Docker Hub. A stale mirror denies that an image exists, or refuses it.
+ */
 async function withPullAdvice(
   engine: Engine,
   name: string,
@@ -58,7 +60,7 @@ async function withPullAdvice(
 ): Promise<Failure> {
   const { what, why = '', next, remedies } = failure;
   if (/no space left/i.test(why)) return failure;
-  // An engine that cannot answer these has nothing to add, and the failure of the pull says why.
+  // An engine that cannot answer these requests has nothing to add, and the failure of the pull says why.
   const [mirrors, images] = await Promise.all([
     listRegistryMirrors(engine).catch(() => []),
     listLocalImages(engine).catch(() => []),
@@ -67,7 +69,7 @@ async function withPullAdvice(
   const isMirrored = prefix === undefined && mirrors.length > 0;
   if (prefix === undefined && !isMirrored && !isOfficial && NO_SUCH_IMAGE.test(why)) return failure;
   const suggestsWrongName = NO_SUCH_IMAGE.test(why) || DENIED.test(why);
-  // An engine that has just listed its mirrors is running, so it is they that were silent.
+  // An engine that has just listed its mirrors is running, so it was the mirrors that did not respond.
   const isMirrorSilent = isMirrored && remedies.includes('chooseContext');
   const action = userAction('registryPrefix');
   const mirrorAdvice = prefix

@@ -11,7 +11,7 @@ type RegistryLogin = Dockerode.AuthConfigObject;
 /** Under this name, the docker CLI keeps the login for Docker Hub. */
 const DOCKER_HUB = 'https://index.docker.io/v1/';
 
-/** A credential helper may ask the user to unlock a key ring, ms. */
+/** A credential helper may ask the user to unlock a key ring. */
 const HELPER_TIMEOUT_MS = 60_000;
 
 /**

@@ -24,7 +24,7 @@ export const REGISTRY_PREFIX_ADVICE = text(
 
 let prefixSource = (): string | undefined => undefined;
 
-/** Says where the prefix comes from. Where that has none, {@link REGISTRY_PREFIX_VARIABLE} applies. */
+/** Sets where the prefix comes from. If that source has none, {@link REGISTRY_PREFIX_VARIABLE} applies. */
 export function setRegistryPrefixSource(source: () => string | undefined): void {
   prefixSource = source;
 }

@@ -107,7 +107,7 @@ interface SubnetConfig {
 
 const MAX_ATTEMPTS = 10;
 
-/** The longest pause between two attempts, ms. */
+/** The longest pause between two attempts. */
 const MAX_RETRY_DELAY_MS = 5000;
 
 /** The first Docker that gives fixed addresses in a subnet that it has chosen itself. */
@@ -204,7 +204,9 @@ export async function createNetwork(
   }
 }
 
-/** Cleans up after a timeout, since the engine may have created the network after all. Ours has all our labels. */
+/**
+ * Cleans up after a timeout, since the engine may have created the network after all. Our network has all our labels.
+ */
 async function removeAfterTimeout(engine: Engine, { name, labels }: NetworkOptions): Promise<void> {
   const hasOurLabelValues = (row: NetworkRow): boolean =>
     Object.entries(labels).every(([key, value]) => row.labels[key] === value);

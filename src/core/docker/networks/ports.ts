@@ -18,7 +18,7 @@ export async function isHostPortFree(port: number, platform = process.platform):
 /** For a port that we publish on 127.0.0.1 already: whether `localhost` cannot lead to anything else. */
 export const isFreeOnIpv6Loopback = (port: number): Promise<boolean> => canBind(port, '::1');
 
-/** `localhost` means both, and on Windows and macOS the second one first. */
+/** `localhost` means both addresses, and on Windows and macOS the second one first. */
 const LOOPBACKS = ['127.0.0.1', '::1'];
 
 /** The addresses on which a listener is meant to be found as `localhost`. */
@@ -48,7 +48,7 @@ async function findTakenLoopback(port: number, platform = process.platform): Pro
   return LOOPBACKS.find((_, i) => !free[i]);
 }
 
-/** Older versions of Windows take seconds to report that nothing listens. ms */
+/** Older versions of Windows take seconds to report that nothing listens. */
 const CONNECT_TIMEOUT_MS = 100;
 
 function acceptsConnections(port: number, host: string): Promise<boolean> {
@@ -75,7 +75,7 @@ async function canBind(port: number, host: string): Promise<boolean> {
   throw error;
 }
 
-/** Listens for a moment. @returns undefined if that is possible */
+/** Listens for a moment. @returns the error, or undefined if listening is possible */
 export const tryListen = (port: number, host: string): Promise<NodeJS.ErrnoException | undefined> =>
   new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy()).once('error', resolve);

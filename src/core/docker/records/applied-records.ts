@@ -20,7 +20,6 @@ import {
   volumesWithLabel,
 } from '../volumes/volumes';
 
-/** How the names of these volumes begin. */
 export const APPLIED_VOLUME_PREFIX = 'redis-topology-lab-spec-';
 
 /** In a node's data directory. Like the label, it has no secrets. */

@@ -23,7 +23,6 @@ import { putFiles, readContainerFile } from '../files/files';
 import { LABEL, writeTopologyLabels } from '../labels';
 import { createVolume, listAllVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
 
-/** How the names of these volumes begin. */
 export const CHANGES_VOLUME_PREFIX = 'redis-topology-lab-changes-';
 
 const SETTINGS_FILE = 'settings.json';
@@ -77,7 +76,11 @@ async function createVolumeHolder(
   });
 }
 
-/** Undefined if the process that wrote the note died before it had stored them. @throws Failure */
+/**
+ * The settings that were saved with a note. Undefined if the process that wrote the note died before it had stored
+ * them.
+ * @throws Failure
+ */
 export async function readSavedSettingsOf(
   engine: Engine,
   location: NoteLocation,

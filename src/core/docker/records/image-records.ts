@@ -13,7 +13,7 @@ import { createVolume, hasVolume, listVolumesWithLabel, removeVolume } from '../
 interface ImageQuestion<T> {
   /** Ends the volume's name. Change it whenever the same image would get another answer. */
   readonly name: string;
-  /** Anyone can write labels. */
+  /** Validates a stored answer, since anyone can write labels. */
   isAnswer(value: unknown): value is T;
   ask(): Promise<T>;
 }

@@ -9,7 +9,7 @@ import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { putFiles, readPlainFile } from '../files/files';
 
-/** One of them may be removed with its volume. */
+/** There are two copies, because one node may be removed with its volume. */
 const COPY_COUNT = 2;
 
 export interface IndexedContainer {
@@ -36,7 +36,7 @@ export async function writePartitionCopy(
   );
 }
 
-/** @returns what still has to be validated; undefined if there is no copy @throws Failure */
+/** @returns the parsed copy, which still has to be validated; undefined if there is none @throws Failure */
 export async function readPartitionCopy(
   engine: Engine,
   containers: readonly IndexedContainer[],

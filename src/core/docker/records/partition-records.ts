@@ -22,7 +22,6 @@ import { observeCut, PARTITION_LOOPBACK } from '../networks/observed-cut';
 import { createVolume, listVolumesWithLabel, removeVolume, type VolumeRow } from '../volumes/volumes';
 import { type IndexedContainer, readPartitionCopy, writePartitionCopy } from './partition-copy';
 
-/** How the names of these volumes begin. */
 export const PARTITION_VOLUME_PREFIX = 'redis-topology-lab-partition-';
 
 export interface CutNode {
@@ -137,7 +136,7 @@ async function removePartitionVolumes(engine: Engine, topologyId: string): Promi
   await removePauseVolumes(engine, topologyId);
 }
 
-/** The copy goes first, or other processes would take the end of the volumes for a prune. @throws Failure */
+/** The copy is removed first, or other processes would take the missing volumes for a prune. @throws Failure */
 export async function removePartitionRecord(engine: Engine, owner: OwningTopology): Promise<void> {
   await writePartitionCopy(engine, containersOf(owner), undefined);
   await removePartitionVolumes(engine, owner.id);
@@ -220,8 +219,9 @@ export interface PartitionState {
 }
 
 /**
- * By the ids of the topologies that have a record.
- * @param candidateIds the ids of the topologies whose nodes may have a copy of a record. This function keeps it up to date
+ * The state of each recorded partition, by the id of its topology.
+ * @param candidateIds the ids of the topologies whose nodes may have a copy of a record. This function keeps it up to
+ * date
  * @throws Failure
  */
 export async function readPartitions(

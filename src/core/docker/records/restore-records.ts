@@ -18,7 +18,6 @@ import {
   volumesWithLabel,
 } from '../volumes/volumes';
 
-/** How the names of these volumes begin. */
 export const RESTORE_VOLUME_PREFIX = 'redis-topology-lab-restore-';
 
 export interface RestoreRecord extends UnfinishedRestore {

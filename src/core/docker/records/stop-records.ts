@@ -25,7 +25,7 @@ export const writeStopRecord = (
     ...record,
   });
 
-/** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
+/** The records of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
 export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
   return (await readRecordVolumes(engine)).filter(isStopRecord);
 }

@@ -1,6 +1,6 @@
 /**
- * What shows that a topology belongs to runs, which may empty and remove it. Each kind of prune deletes some of these
- * marks, and any one of them is enough:
+ * The marks that show that a topology belongs to runs, which may empty and remove it. Each kind of prune deletes some
+ * of these marks, and any one of them is enough:
  * - an empty volume, which outlasts the containers;
  * - a file on each node, which outlasts unused volumes;
  * - its offer for reuse, or the pin of its run (run-lease.ts).
@@ -52,7 +52,7 @@ export function writeReuseOffer(
 export const readReuseOffers = async (engine: Engine): Promise<ReuseOffer[]> =>
   reuseOffersIn(await listTopologyVolumes(engine));
 
-/** The newest first, so that spare ones run out. */
+/** The newest offers come first, so that spare ones expire. */
 export function reuseOffersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
   const offers = volumes.flatMap(({ name: volume, labels }) => {
     const [until, image, request, setup] = labels[LABEL.reusable]?.split(' ') ?? [];

@@ -28,14 +28,14 @@ export const GET_REQUEST = {
 /** How long a machine that did not respond last time may take to show that it is back, ms. */
 const RECOVERY_PING_TIMEOUT_MS = 1000;
 
-/** How soon a doubt concerns questions that were asked before, ms. */
+/** How often a pending request checks whether its machine has been marked as unresponsive, ms. */
 const SILENCE_CHECK_INTERVAL_MS = 500;
 
 /** A machine of a Swarm, with its engine. */
 export class SwarmMachine {
-  /** Why it did not respond last time. */
+  /** Why the machine did not respond last time; undefined while it responds. */
   lastError: Error | undefined;
-  /** As it listed them last. */
+  /** The containers that the machine listed last. */
   containers: readonly ListedContainer[] = [];
   #pendingPing: Promise<void> | undefined;
 
@@ -48,7 +48,7 @@ export class SwarmMachine {
     /** Its address in the Swarm. */
     readonly address: string,
     readonly isManager: boolean,
-    /** Of Docker. */
+    /** The Docker version. */
     readonly version: string,
   ) {}
 
@@ -63,7 +63,7 @@ export class SwarmMachine {
         : runWithTimeout(timeoutMs, request.abortSignal, (abortSignal) =>
             this.#waitUnlessSilent(this.#dial({ ...request, abortSignal })),
           ));
-      // A doubt that arose meanwhile stays: this answer may be the last that the machine sent.
+      // An error that was set during the request stays: this response may be the last that the machine sent.
       if (lastError) this.lastError = undefined;
       return response;
     } catch (error) {
@@ -90,7 +90,9 @@ export class SwarmMachine {
     }
   }
 
-  /** Waits for an answer, except if the machine is doubted meanwhile and does not reply to a ping either. */
+  /**
+   * Waits for a response, unless the machine is marked as unresponsive meanwhile and does not reply to a ping either.
+   */
   async #waitUnlessSilent(response: Promise<unknown>): Promise<unknown> {
     const wrappedResponse = response.then((value) => ({ value }));
     for (;;) {
@@ -165,7 +167,10 @@ export interface SwarmMember {
   readonly ManagerStatus?: { readonly Addr: string };
 }
 
-/** What tells machines apart for people. A machine that has joined anew is listed twice with the same. */
+/**
+ * The host name and address by which people tell machines apart. A machine that has rejoined is listed twice with the
+ * same values.
+ */
 export interface MachineIdentity {
   readonly hostName: string;
   readonly address: string;

@@ -23,7 +23,7 @@ interface MachineReply<T> {
 /** Takes the place of dockerode's connection to a single engine. */
 export class SwarmRouter {
   machines: readonly SwarmMachine[] = [];
-  /** By container id. Containers never move. */
+  /** Keyed by container id. Containers never move. */
   readonly #machineByContainer = new Map<string, SwarmMachine>();
 
   /** Called by dockerode for each request. */
@@ -74,7 +74,7 @@ export class SwarmRouter {
   }
 
   /**
-   * The answers of all machines that respond, without those that do not know what is asked for.
+   * The responses of all machines that respond, except those that report "not found".
    * @throws if there is none, or if a machine refuses
    */
   async sendToAll<T>(request: ModemRequest): Promise<MachineReply<T>[]> {
@@ -88,7 +88,7 @@ export class SwarmRouter {
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
     const isUnreachable = (error: unknown): boolean => connectionProblemOf(error) !== undefined;
     const refusal = errors.find((error) => !isUnreachable(error) && !isNotFound(error));
-    // What no other machine knows may be on the one that does not respond.
+    // An object that no other machine has may be on the machine that does not respond.
     if (refusal || replies.length === 0) throw refusal ?? errors.find(isUnreachable) ?? errors[0];
     return replies;
   }
@@ -113,7 +113,7 @@ export class SwarmRouter {
     return { Volumes: configs.map(({ Spec, CreatedAt }) => ({ ...Spec, CreatedAt })) };
   }
 
-  /** The answer of one machine, preferably a manager: only managers create and remove overlay networks. */
+  /** The response of one machine, preferably a manager: only managers create and remove overlay networks. */
   async #sendToAny(request: ModemRequest, machines = this.machines): Promise<unknown> {
     const rank = ({ lastError, isManager }: SwarmMachine): number =>
       (lastError ? 2 : 0) + (isManager ? 0 : 1);
@@ -153,7 +153,7 @@ export class SwarmRouter {
     const response = await (await this.#findContainerMachine(id, request)).send(request);
     if (request.method === 'DELETE') this.#machineByContainer.delete(id);
     if (action !== 'exec') return response;
-    // So that the requests that follow find the machine.
+    // The container's id is appended to the exec id, so that later requests can be routed to the same machine.
     return { Id: `${(response as { Id: string }).Id}@${id}` };
   }
 
@@ -213,7 +213,8 @@ export class SwarmRouter {
     const requestedName = Labels?.[LABEL.machine];
     const namedMachine = this.machines.find(({ name }) => name === requestedName);
     if (namedMachine) return namedMachine;
-    // The label is from when a namesake had not joined yet, or names one of them without its address.
+    // The label was written before another machine with the same host name joined, or names one of them without its
+    // address.
     const sameHostName = this.machines.filter(({ name }) => hostNameOfMachineName(name) === requestedName);
     if (requestedName && sameHostName.length === 0)
       throw new Error(`${requestedName} does not respond, or has left the Swarm`);
@@ -274,7 +275,7 @@ export class SwarmRouter {
   }
 }
 
-/** What a manager says that has lost most of the others. */
+/** The error of a manager that has lost most of the other managers. */
 const NO_LEADER_PATTERN = /does not have a leader/;
 
 const NO_MANAGER_MESSAGE = 'no manager of the Swarm responds';

@@ -141,7 +141,7 @@ export class SwarmEngine extends Engine {
     return this.#candidates[0].toLocalTime(at);
   }
 
-  /** Each machine has said by now why its connection broke. */
+  /** Each machine's error already says why its connection broke. */
   override async toFailure(what: Text, error: unknown): Promise<Failure> {
     return engineFailure(this, what, error);
   }

@@ -41,7 +41,9 @@ export function remoteHostOf(engine: string): string | undefined {
 
 export const isLoopback = (host: string): boolean => host.startsWith('127.') || /^\[?::1\]?$/.test(host);
 
-/** Whether a connection to this host stays with whoever makes it. That holds for 0.0.0.0 too. */
+/**
+ * Whether a connection to this host stays on the machine or in the container that opens it. That holds for 0.0.0.0 too.
+ */
 export const isLocalhost = (host: string): boolean =>
   isLoopback(host) || host === 'localhost' || host === '0.0.0.0';
 
@@ -110,7 +112,6 @@ export function isInSubnet(address: string, subnet: string): boolean {
   return networkPartOf(address) === networkPartOf(base);
 }
 
-/** The last eighth of an IPv4 subnet. */
 export function lastEighthOfSubnet(subnet: string): string {
   const [base = '', prefix] = subnet.split('/');
   const size = 2 ** (32 - Number(prefix));
@@ -138,7 +139,7 @@ export function isNodeAt(node: NodeSnapshot, ip: string, port: number): boolean 
   return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
 }
 
-/** Where a server sees itself. */
+/** The address that a server has from its own point of view. */
 export interface ServerLocalAddress {
   /** Whether we reach it without a port forward, proxy or address translation. */
   readonly isDirect: boolean;

@@ -20,18 +20,18 @@ export interface ServerUrl {
 export const isUrl = (input: string | undefined): input is string =>
   /^\s*[a-z][\w+-]*:\/\//i.test(input ?? '');
 
-/** Whether this can be dialed. Servers may announce any text. */
+/** Whether a connection to this address can be tried. Servers may announce any text. */
 export const isValidAddress = ({ host, port }: ServerAddress): boolean =>
   /^[\w:][\w.:-]*$/.test(host) && port >= 1 && port <= 65_535;
 
-/** Reads `host:port`, where an IPv6 address may be in brackets. Undefined if that cannot be dialed. */
+/** Parses `host:port`, where an IPv6 address may be in brackets. Undefined if the host or the port is not valid. */
 export function parseServerAddress(input: string): ServerAddress | undefined {
   const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(input) ?? [];
   const address = { host, port: Number(port) };
   return isValidAddress(address) ? address : undefined;
 }
 
-/** Never repeats what was given, which may contain a password. */
+/** The message never repeats the input, which may contain a password. */
 const invalidUrlFailure = (what: Text): Failure =>
   new Failure(what, {
     next: text('Write the address as {0}, or as {1} for TLS.', 'redis://host:6379', 'rediss://host:6379'),

@@ -1,11 +1,14 @@
 import type { ContainerFacts, NodeAnswer, NodeSnapshot } from '../snapshot';
 import { text } from '../text';
 
-/** Whether a node's server is asked at all. One that nobody else can reach is not, although it would answer us. */
+/**
+ * Whether we poll a node's server at all. A server that nobody else can reach is not polled, although it would answer
+ * us.
+ */
 export const shouldPoll = (container: ContainerFacts | undefined): boolean =>
   container?.state === 'running' && container.cutOffFrom === undefined && !container.machineIsAway;
 
-/** The answer of a node that is not asked; undefined if it is. @param now ms since 1970 */
+/** The answer of a node that is not polled; undefined if it is. @param now ms since 1970 */
 export function answerWithoutPolling(
   container: ContainerFacts,
   previous: NodeAnswer | undefined,

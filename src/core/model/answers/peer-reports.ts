@@ -17,11 +17,11 @@ export interface PeerReport {
   readonly ip: string;
   readonly port: number;
   readonly role: IntendedRole;
-  /** Whether the speaker is connected to it, and does not consider it down. */
+  /** Whether the reporting server is connected to the peer, and does not consider it down. */
   readonly isUp: boolean;
-  /** Whether a replica is connected to its master, if the speaker knows. */
+  /** Whether a replica is connected to its master, if the reporting server knows. */
   readonly isLinked?: boolean;
-  /** Its cluster id, sentinel id or run id, if the speaker knows. */
+  /** The peer's cluster id, sentinel id or run id, if the reporting server knows. */
   readonly id?: string | undefined;
   readonly slots?: readonly SlotRange[];
 }
@@ -91,7 +91,7 @@ export function peerReportsIn(answer: NodeAnswer): PeerReport[] {
   return [{ ip, port, role: 'master', isUp: link === 'up' || syncInProgress }, ...replicas];
 }
 
-/** Of several voices, one that reaches the server counts. */
+/** Of several reports on a server, one that says it is up wins. */
 export const bestPeerReport = (reports: readonly PeerReport[]): PeerReport | undefined =>
   reports.find(({ isUp }) => isUp) ?? reports[0];
 

@@ -2,17 +2,17 @@ import { isNodeAt } from '../addresses/addresses';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { allPeerReports, bestPeerReport } from './peer-reports';
 
-/** Plain replication has no such timeout, so it gets the one that we give sentinels and clusters by default. ms */
+/** Plain replication has no such timeout, so it gets the one that we give sentinels and clusters by default. */
 const REPLICATION_DOWN_TIMEOUT_MS = 5000;
 
-/** The servers' defaults, for those that we have not configured and cannot ask. ms */
+/** The servers' defaults, for servers that we have not configured and cannot ask. */
 const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 const DEFAULT_DOWN_AFTER_TIMEOUT_MS = 30_000;
 
-/** For how long an operation of ours may be what keeps a node from answering. ms */
+/** For how long one of our operations may be the reason that a node does not answer. */
 const BUSY_GRACE_MS = 60_000;
 
-/** How long the servers themselves wait before they consider one of them down. ms */
+/** How long the servers themselves wait before they consider one of them down. */
 function failureDetectionTimeoutMs({ shape, spec, nodes }: TopologySnapshot): number {
   if (shape === 'replication') return REPLICATION_DOWN_TIMEOUT_MS;
   if (shape === 'cluster') return spec?.shape === 'cluster' ? spec.nodeTimeoutMs : DEFAULT_NODE_TIMEOUT_MS;
@@ -28,8 +28,8 @@ function isDownToPeers(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean
 }
 
 /**
- * Whether all that speaks against a node is that our own query is unanswered. That proves nothing, not that it is up
- * either: it decides what is said and whether to wait, never what may be done.
+ * Whether the only sign of trouble is that our own query is unanswered. That does not prove that the node is down, or
+ * that it is up. So the result may decide what to show and whether to wait, but never whether an action is allowed.
  */
 export function isSlow(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   const { answer } = node;

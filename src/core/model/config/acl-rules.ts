@@ -29,5 +29,5 @@ function mayMatchHello(glob: string): boolean {
   return new RegExp(`^${glob.replace(/\*+/g, '.*').replaceAll('?', '.')}$`).test(HELLO_CHANNEL);
 }
 
-/** How the names of the loader and of the disabled users begin. */
+/** The prefix of the names of the user that loads a restore, and of the users that are disabled meanwhile. */
 export const LOCKOUT_PREFIX = 'redis-topology-lab-restore-';

@@ -15,7 +15,10 @@ export function formatUsersFile(passwords: UserPasswords): string {
   return USER_NAMES.map((name) => `${name} ${passwords[name]}\n`).join('');
 }
 
-/** Parses {@link formatUsersFile}; undefined if a user is missing or has a password that a configuration file cannot hold. */
+/**
+ * Parses the result of {@link formatUsersFile}; undefined if a user is missing or has a password that a configuration
+ * file cannot hold.
+ */
 export function parseUsersFile(content: string): UserPasswords | undefined {
   const passwords: Partial<Record<UserName, string>> = {};
   for (const name of USER_NAMES) {
@@ -27,7 +30,6 @@ export function parseUsersFile(content: string): UserPasswords | undefined {
   return passwords as UserPasswords;
 }
 
-/** What determines the users of a topology. */
 export interface AclUserOptions {
   readonly shape: Shape;
   readonly rights: AppRights;
@@ -40,8 +42,9 @@ const FULL_ACCESS_RULES = ['~*', '&*', '+@all'];
 const DISABLED_DEFAULT_USER_LINE = 'user default off resetpass resetkeys resetchannels -@all';
 
 /**
- * Nobody can log in as this user either. But before Redis 8.6 and Valkey 9.1, a server that loads its append-only file
- * silently skips every transaction and script in it that the default user may not run (redis/redis#14545).
+ * Nobody can log in as this default user, but it has all rights. Before Redis 8.6 and Valkey 9.1, a server that loads
+ * its append-only file silently skips every transaction and script in it that the default user may not run
+ * (redis/redis#14545).
  */
 export const LOADING_DEFAULT_USER_LINE = 'user default off resetpass ~* &* +@all';
 
@@ -69,7 +72,7 @@ export function dataUserLines({ shape, rights, server, passwords }: AclUserOptio
   ];
 }
 
-/** The same for a sentinel, including how it logs in to other sentinels. */
+/** The configuration lines of a sentinel that create its users and log it in to other sentinels. */
 export function sentinelUserLines({ server, passwords }: AclUserOptions): string[] {
   const userLine = userLineFormatter(passwords);
   return [
@@ -103,7 +106,7 @@ export function sentinelPasswordLines(
   ];
 }
 
-/** Older sentinels exit on those lines. They can only refuse a client everything, or nothing. */
+/** Older sentinels exit on `user` lines. They can only refuse a client everything, or nothing. */
 export const supportsSentinelAcl = (server: ServerVersion): boolean => isVersionAtLeast(server, 6, 2);
 
 /** What a client may do on a sentinel without the password. Redis 6.2 checks even AUTH and HELLO against these rules. */
@@ -156,7 +159,7 @@ const CLUSTER_ROUTING_SUBCOMMANDS = [
   'countkeysinslot',
 ];
 
-/** What the user `app` may do on data nodes. */
+/** The rules of the user `app` on data nodes. */
 function appRules(rights: AppRights, server: ServerVersion): string[] {
   if (rights === 'full') return FULL_ACCESS_RULES;
   return [
@@ -170,9 +173,9 @@ function appRules(rights: AppRights, server: ServerVersion): string[] {
 }
 
 /**
- * What a replica does on its master. Cluster masters that move whole slots also connect to each other as this user. In
- * Redis 8.4 the target fetches the slots like a replica. In Valkey 9 the source sends keys and concurrent client writes
- * as commands, and the target checks them against this user's permissions.
+ * The rules for the commands that a replica runs on its master. Cluster masters that move whole slots also connect to
+ * each other as this user. In Redis 8.4 the target fetches the slots like a replica. In Valkey 9 the source sends keys
+ * and concurrent client writes as commands, and the target checks them against this user's permissions.
  */
 function replicationRules(shape: Shape, server: ServerVersion): string[] {
   const syncRules = ['-@all', '+ping', '+psync', '+replconf'];
@@ -186,7 +189,10 @@ function replicationRules(shape: Shape, server: ServerVersion): string[] {
 
 const HELLO_CHANNEL_RULES = ['resetchannels', '&__sentinel__:hello', '-@all'];
 
-/** What sentinels do on data nodes (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/). */
+/**
+ * The rules for the commands that sentinels run on data nodes
+ * (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/).
+ */
 function sentinelRules(server: ServerVersion): string[] {
   const supportsCoordinatedFailover = server.product === 'valkey' && isVersionAtLeast(server, 9, 0);
   return [
@@ -207,7 +213,7 @@ function sentinelRules(server: ServerVersion): string[] {
   ];
 }
 
-/** What sentinels do on each other. */
+/** The rules for the commands that sentinels run on each other. */
 const SENTINEL_PEER_RULES = [
   ...HELLO_CHANNEL_RULES,
   '+ping',
@@ -216,7 +222,7 @@ const SENTINEL_PEER_RULES = [
   '+client|setname',
 ];
 
-/** What applications ask sentinels: who is master, and to be notified when that changes. */
+/** The rules that let applications ask sentinels for the master, and be notified when it changes. */
 function appAtSentinelRules(server: ServerVersion): string[] {
   const subcommands = [
     'get-master-addr-by-name',

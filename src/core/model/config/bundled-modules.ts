@@ -29,7 +29,10 @@ export function parseScriptedStart(command: readonly string[]): ScriptedStart | 
   return { scripts: command.slice(0, programIndex), configFile };
 }
 
-/** Whether a script already deals with modules loaded by the configuration file, as {@link moduleCleanupEntryPoint} does. */
+/**
+ * Whether a script already deals with modules loaded by the configuration file, as {@link moduleCleanupEntryPoint}
+ * does.
+ */
 export const handlesDuplicateModules = (script: string): boolean =>
   /\b(grep|sed)\b.*\bloadmodule\b/.test(script);
 

@@ -39,7 +39,7 @@ export function directiveNamesIn(lines: readonly string[]): string[] {
 export const directiveLines = (name: string, conf: string | readonly string[]): string[] =>
   (typeof conf === 'string' ? conf.split('\n') : conf).filter((line) => setsDirective(line, [name]));
 
-/** What all lines say about a directive, regardless of spacing and quotes. */
+/** The values of all lines of a directive, with spacing and quotes normalized. */
 export const directiveValue = (name: string, conf: string | readonly string[]): string =>
   parseDirectives(directiveLines(name, conf).join('\n'))
     .map(([, ...words]) => words.map((word) => word || '""').join(' '))

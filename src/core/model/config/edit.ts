@@ -24,7 +24,7 @@ export interface ConfigSetting {
   readonly value: string;
 }
 
-/** In a file, their values are several words. */
+/** In a file, the values of these directives are several words. */
 const MULTI_WORD_DIRECTIVES = [
   'bind',
   'client-output-buffer-limit',

@@ -1,7 +1,7 @@
 import { type Text, text } from '../text';
 import { canonicalDirectiveName, parseDirectives } from './directives';
 
-/** What a line sets, in its usual spelling: `replicaof`, `sentinel monitor`. */
+/** The name of the setting that a line sets, in its canonical spelling: `replicaof`, `sentinel monitor`. */
 export function settingNameOf(line: string): string {
   const [name = '', second = ''] = parseDirectives(line)[0] ?? [];
   return canonicalDirectiveName(name === 'sentinel' ? `${name} ${second}` : name);
@@ -14,7 +14,10 @@ export function explainDirective(line: string): Text | undefined {
   return /^(search|ts|bf|cf|vset)-|\./.test(directive) ? text('A setting of a module.') : undefined;
 }
 
-/** Each must be true for every value of its directive. `test/engine/diagnosis/reports` names the directives that are missing. */
+/**
+ * Each explanation must be true for every value of its directive. `test/engine/diagnosis/reports` names the directives
+ * that are missing.
+ */
 const EXPLANATIONS: Readonly<Record<string, Text>> = {
   port: text('The port for connections without TLS; 0 turns it off.'),
   bind: text('The addresses on which the server accepts connections.'),

@@ -5,12 +5,12 @@ import table from './known-settings.json';
 /** As a count of values, this stands for all higher ones too. */
 export const MANY_VALUES = 6;
 
-/** What at least one version takes. */
+/** The values that at least one version accepts for a setting. */
 export interface SettingSyntax {
   readonly counts: readonly number[];
-  /** If its value is one of some words. */
+  /** Set if the value is one of a fixed list of words. */
   readonly words?: readonly string[] | undefined;
-  /** If its value is a number, with or without a unit. */
+  /** Set if the value is a number, with or without a unit. */
   readonly isNumber?: boolean | undefined;
   /** The lowest and the highest number that it takes, where the servers say so. */
   readonly range?: readonly number[] | undefined;

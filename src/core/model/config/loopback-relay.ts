@@ -80,7 +80,7 @@ export const relayingEntryPoint = (entryPoint: readonly string[]): string[] => [
   ...entryPoint,
 ];
 
-/** The command that such an entry point runs in the end; any other command as it is. */
+/** The command that a relaying entry point runs in the end; any other command as it is. */
 export const withoutRelay = (command: readonly string[]): string[] =>
   command.slice(command.indexOf(RELAY_SCRIPT) + 1);
 
@@ -88,5 +88,8 @@ export const withoutRelay = (command: readonly string[]): string[] =>
 export const bundledSearchNeedsRelay = (server: ServerVersion): boolean =>
   server.product === 'redis' && isVersionAtLeast(server, 8, 0) && !isVersionAtLeast(server, 8, 9);
 
-/** The same, by the version of the module `search`: 80213 is 8.2.13. Earlier ones search only their own node. */
+/**
+ * Like {@link bundledSearchNeedsRelay}, by the version of the module `search`: 80213 is 8.2.13. Earlier versions search
+ * only their own node.
+ */
 export const searchVersionNeedsRelay = (version: number): boolean => version >= 80_000 && version < 80_900;

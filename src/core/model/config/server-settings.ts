@@ -33,8 +33,8 @@ export const aclRolesIn = (rules: readonly string[]): string[] =>
 const RESET_ROLE_RULES = ['clearselectors', 'resetkeys', 'resetchannels', 'alldbs', '-@all'];
 
 /**
- * The commands that give a server the wanted users and roles, by {@link aclEntryName}. A role has to exist before a user gets
- * it, and cannot be deleted while a user has it.
+ * The commands that give a server the wanted users and roles, by {@link aclEntryName}. A role has to exist before a
+ * user gets it, and cannot be deleted while a user has it.
  */
 export function aclCommands(wanted: ServerSettings, current: ServerSettings): [string, string[]][] {
   const steps = differingUsers(wanted, current).map((key) => {

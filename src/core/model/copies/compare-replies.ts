@@ -1,4 +1,4 @@
-/** The proofs, for plans and findings that have only the nodes' last replies. */
+/** Runs a proof on the last replies of two nodes, for plans and findings that have nothing else. */
 
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
@@ -81,7 +81,7 @@ export interface PlannedOverwrite {
   readonly needsConsent: boolean;
 }
 
-/** What a plan says about the nodes that it overwrites. */
+/** The remark of a plan about the nodes that it overwrites. */
 export const backupNotice = (names: readonly string[]): Text[] =>
   names.length > 0
     ? [text('The data of {0} is compared first, and backed up if any of it would be lost', names.join(', '))]

@@ -7,13 +7,15 @@ export interface StreamPosition {
   readonly offset: number;
 }
 
-/** Unlike Infinity, it survives JSON. */
+/** The offset that stands for the end of a stream. Unlike Infinity, it survives JSON. */
 export const END_OFFSET = Number.MAX_SAFE_INTEGER;
 
 /** After the last write of a stream, wherever that is. */
 export const endOfStream = (replicationId: string): StreamPosition => ({ replicationId, offset: END_OFFSET });
 
-/** Whoever has reached `from` has every write up to `to` as well. That stays true, whichever node has told it. */
+/**
+ * A copy that has reached `from` has every write up to `to` as well. That stays true, whichever node has reported it.
+ */
 export interface PositionLink {
   readonly from: StreamPosition;
   readonly to: StreamPosition;
@@ -26,9 +28,9 @@ export const positionLinksFrom = (
 
 /** Where a copy lies in replication streams. */
 export interface StreamBounds {
-  /** It has every write up to each of these. */
+  /** The copy has every write up to each of these positions. */
   readonly reaches: readonly StreamPosition[];
-  /** It has no write after any of these. */
+  /** The copy has no write after any of these positions. */
   readonly endsAt: readonly StreamPosition[];
 }
 
@@ -46,7 +48,7 @@ export interface DataCopy extends StreamBounds {
    * `unknown`: its files were not read, or it has nothing but what an unknown module may keep.
    */
   readonly content: 'blank' | 'empty' | 'data' | 'unknown';
-  /** How many it has. Undefined until they are counted, and NaN if they cannot be. */
+  /** The number of keys. Undefined until they are counted, and NaN if they cannot be. */
   readonly keys?: number | undefined;
   readonly links: readonly PositionLink[];
   /** The position that its snapshot itself records. */
@@ -59,11 +61,11 @@ export interface DataCopy extends StreamBounds {
   readonly hints?: RecencyHints | undefined;
 }
 
-/** What suggests which of two copies is the later one, but proves nothing. */
+/** Facts that suggest which of two copies is the later one, but prove nothing. */
 export interface RecencyHints {
-  /** It got no write after this. */
+  /** The copy got no write after this time. */
   readonly changedAt: number | undefined;
-  /** Whether it got one then. A snapshot or a rewrite may be from long after the last write. */
+  /** Whether the copy got a write at `changedAt`. A snapshot or a rewrite may be from long after the last write. */
   readonly isTimeOfWrite: boolean;
   /** When it last heard from a master, unless it has been one since. */
   readonly linkedUntil: number | undefined;

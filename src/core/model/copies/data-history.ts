@@ -20,13 +20,13 @@ export type DataEvent =
   | { readonly kind: 'exited'; readonly at: number; readonly saved: readonly PersistenceFileKind[] }
   /** A master begins a stream for its first replica. A promoted replica continues its `former` one. */
   | { readonly kind: 'leads'; readonly stream: string; readonly former?: StreamPosition | undefined }
-  /** It accepts writes that are part of no stream. */
+  /** The server accepts writes that are part of no stream. */
   | { readonly kind: 'writable' }
-  /** It has dropped its data for a full synchronization. */
+  /** The server has dropped its data for a full synchronization. */
   | { readonly kind: 'replaced' }
-  /** It has asked to continue at this position, which is therefore exactly where it is. */
+  /** The server has asked to continue at this position, which is therefore exactly where it is. */
   | { readonly kind: 'asked'; readonly position: StreamPosition }
-  /** It follows a stream from here on. The log of a full synchronization does not always say which. */
+  /** The server follows a stream from here on. The log of a full synchronization does not always say which. */
   | { readonly kind: 'synced'; readonly position: StreamPosition | undefined }
   /** The stream that it has just joined goes on under another id. */
   | { readonly kind: 'renamed'; readonly stream: string }
@@ -35,14 +35,14 @@ export type DataEvent =
 /** The bounds are those of the data in its memory, at the end of the log. */
 export interface DataHistory extends StreamBounds {
   readonly links: readonly PositionLink[];
-  /** The bounds of what it loaded at its last start. */
+  /** The bounds of the data that the server loaded at its last start. */
   readonly loaded: StreamBounds;
   /** The files that it completed as it exited. Undefined if it is running or was killed. */
   readonly saved?: readonly PersistenceFileKind[] | undefined;
   /** When it last heard from a master, unless it has been one since. Infinity if it still does, or did when it was killed. */
   readonly linkedUntil?: number | undefined;
   readonly hasReplicated?: boolean;
-  /** It has been the master of a stream. */
+  /** The server has been the master of a stream. */
   readonly hasBeenMaster?: boolean;
   /** It has dropped its data for a synchronization that has not succeeded. Its replication id is still that of the old data. */
   readonly isEmptied?: boolean;

@@ -22,12 +22,12 @@ import {
 } from './running-copy';
 import { boundsByRecord, type DataFilePart, type StopRecord } from './stop-record';
 
-/** What a server would load. Paths are those in its container. */
+/** The files that a server would load. Paths are those in its container. */
 export interface DataFiles {
   readonly kind: PersistenceFileKind;
   /** The file, or the folder of an append-only file with several parts. */
   readonly path: string;
-  /** Of an append-only file, in the order in which they are loaded. */
+  /** The parts of an append-only file, in the order in which they are loaded. */
   readonly parts: readonly DataFilePart[];
   readonly content: DataCopy['content'];
   readonly changedAt: number;
@@ -85,10 +85,13 @@ export interface ServerExit {
   readonly areFilesReplaced?: boolean;
 }
 
-/** Files that are newer than their server's exit by this much were put there by somebody else. In ms. */
+/** Files that are newer than their server's exit by this much were put there by somebody else. */
 const FILE_TIME_TOLERANCE_MS = 1000;
 
-/** Whether its files can be those that its log ends with. A copy may keep its time, so that alone does not tell. */
+/**
+ * Whether a server's files can be those that its log ends with. A copied file may keep its time, so the time alone does
+ * not tell.
+ */
 function filesMatchLog(
   { at, areFilesReplaced }: ServerExit,
   files: DataFiles | undefined,

@@ -13,7 +13,7 @@ export function snapshotPosition(snapshot: Uint8Array): StreamPosition | undefin
   return replicationId === undefined || Number.isNaN(offset) ? undefined : { replicationId, offset };
 }
 
-/** Enough for a dozen commands. Bytes. */
+/** The length of the end that is compared: enough for a dozen commands. */
 const COMPARED_TAIL_BYTES = 512;
 
 /** Each server adds these to its file by itself. */

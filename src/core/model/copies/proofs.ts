@@ -33,14 +33,17 @@ export const hasReachedPosition = (
   links: readonly PositionLink[],
 ): boolean => positionsReachedBy(copy, links).some((at) => isAtOrAfter(at, position));
 
-/** Whether `b` is at a later offset than the snapshot of `a`. Then that was replaced, if its log says that it has all. */
+/**
+ * Whether `other` is at a later offset than the snapshot of the first copy. If so, and the first copy's log says that
+ * it has all writes, its snapshot was replaced.
+ */
 const isPastSnapshot = ({ savedAt }: DataCopy, other: DataCopy, links: readonly PositionLink[]): boolean =>
   savedAt !== undefined &&
   positionsReachedBy(other, links).some(
     (at) => isAtOrAfter(at, savedAt) && at.offset > savedAt.offset && at.offset < END_OFFSET,
   );
 
-/** Whether `a` has all that `b` has received or written as part of a replication stream. */
+/** Whether `copy` has all that `other` has received or written as part of a replication stream. */
 export const hasAllStreamWritesOf = (
   copy: DataCopy,
   other: DataCopy,
@@ -49,7 +52,10 @@ export const hasAllStreamWritesOf = (
   other.content === 'blank' ||
   (other.endsAt.some((end) => hasReachedPosition(copy, end, links)) && !isPastSnapshot(copy, other, links));
 
-/** Whether the first two kinds of proof show that `a` has every write of `b`. "No" can also mean that nothing tells. */
+/**
+ * Whether the first two kinds of proof show that `copy` has every write of `other`. False can also mean that there is
+ * no proof either way.
+ */
 export const provablyHasAllWrites = (
   copy: DataCopy,
   other: DataCopy,

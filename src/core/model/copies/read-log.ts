@@ -19,11 +19,11 @@ export interface SyncedShutdown {
 }
 
 export interface LoggedHistory extends DataHistory {
-  /** At the end of the log. */
+  /** Whether the server is a master at the end of the log. */
   readonly isMaster: boolean;
   /** The address of the master that it has last synchronized with. */
   readonly source: string | undefined;
-  /** The last one. */
+  /** The last such shutdown in the log. */
   readonly syncedShutdown: SyncedShutdown | undefined;
 }
 
@@ -71,14 +71,14 @@ const REPLICA_JOINED =
 const REPLICA_LEFT = /^(?:Connection with|Lagging) replica (\S+) (?:lost|reported)/;
 const REPLICAS_IN_SYNC = /^(\d+) of \d+ replicas are in sync when shutting down/;
 
-/** What one process of the server has logged so far. */
+/** The state of one server process, as far as it has been logged. */
 interface ProcessState {
   isReady: boolean;
   /** Every cluster node starts as a master, but accepts no writes before it finds the cluster to be working. */
   awaitsCluster: boolean;
   loaded?: PersistenceFileKind;
   saved: PersistenceFileKind[];
-  /** As a master. */
+  /** The replication id, while the server is a master. */
   stream?: string | undefined;
   readonly replicas: Set<string>;
   /** As a replica: the attempt to synchronize that is under way. */

@@ -15,7 +15,7 @@ import {
 
 type Replication = MasterFacts | ReplicaFacts;
 
-/** Where its present stream took over from the one before. */
+/** The position at which a server's current stream took over from the one before. */
 export const forkPositionOf = ({ former }: Replication): StreamPosition[] =>
   former && !former.mayBeDropped ? [{ replicationId: former.id, offset: former.until - 1 }] : [];
 
@@ -90,7 +90,10 @@ export function withLoadedBounds(copy: DataCopy, info: Info, { reaches, endsAt }
   };
 }
 
-/** What peers, monitoring and common reads send. The commands of a script are counted by their own names too. */
+/**
+ * The commands that peers, monitoring and common reads send. The commands of a script are counted by their own names
+ * too.
+ */
 const NON_WRITING_COMMANDS = new Set(
   `acl auth bgrewriteaof bgsave client cluster command config dbsize dump eval eval_ro exec exists get getrange hello hget hgetall
   ft._list info keys lastsave latency lrange memory mget module multi pexpiretime ping psync pttl publish readonly replconf replicaof role save
@@ -122,8 +125,8 @@ export function hasReceivedNoKey(info: Info): boolean {
 }
 
 /**
- * The same for two replies of a server only if it has run no write in between. Unlike its count of changes, this outlasts a save.
- * Undefined if the counts were reset, or if a module may write by itself.
+ * A value that is equal for two replies of a server only if it has run no write in between. Unlike the count of
+ * changes, it outlasts a save. Undefined if the counts were reset, or if a module may write by itself.
  */
 export function writeFingerprint(info: Info): string | undefined {
   if (!hasStatsSinceStart(info) || hasUnknownModule(info)) return undefined;

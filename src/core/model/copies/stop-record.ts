@@ -25,7 +25,7 @@ export interface DataFilePart {
 export interface StopFingerprint {
   /** When its container had been started. */
   readonly startedAt: string;
-  /** What it would load. Undefined if that is unknown. */
+  /** The files that the node would load. Undefined if they are unknown. */
   readonly files?: readonly DataFilePart[] | undefined;
 }
 
@@ -36,7 +36,7 @@ export interface StopRecord extends StreamBounds, StopFingerprint {
   readonly wasMaster: boolean;
   /** It had no keys, which may have been deleted. Its snapshot looks like that of a server that never had any. */
   readonly wasEmptied: boolean;
-  /** How many it had in memory, if that is known. */
+  /** The number of keys that the node had in memory, if that is known. */
   readonly keys?: number | undefined;
   readonly links: readonly PositionLink[];
   /** The append-only file that the bounds describe. Empty if there is none. */
@@ -86,8 +86,9 @@ export function isSameStop(
 }
 
 /**
- * What a record still proves of an append-only file. A server changes its data only by appending to that file. Before it can
- * load other data, as in a full synchronization, it has to write a new base part (aof.c, `startAppendOnly`).
+ * The bounds that a record still proves for an append-only file. A server changes its data only by appending to that
+ * file. Before it can load other data, as in a full synchronization, it has to write a new base part (aof.c,
+ * `startAppendOnly`).
  */
 export function boundsByRecord(record: StopRecord | undefined, parts: readonly DataFilePart[]): StreamBounds {
   if (!record) return NO_BOUNDS;

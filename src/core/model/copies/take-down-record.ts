@@ -1,4 +1,7 @@
-/** What has to outlast the process that takes a server down. core/docker/records/take-down-records.ts stores it. */
+/**
+ * The facts that have to outlast the process that takes a server down. core/docker/records/take-down-records.ts stores
+ * them.
+ */
 
 import type { Hold } from '../observed/hold';
 import type { StreamPosition } from './copy';
@@ -22,7 +25,7 @@ export interface StoppedMaster extends StopFingerprint {
 /** The user has agreed to lose the writes that only a stopped node has. It holds until that node runs or its files change. */
 export interface LossConsent extends StopFingerprint, Pick<StoppedMaster, 'topology' | 'node'> {
   readonly kind: 'consent';
-  /** Its id, by which a discovered node is found if its own has changed. Not recorded by 1.7.0. */
+  /** The container's id, by which a discovered node is found if the node's id has changed. Not recorded by 1.7.0. */
   readonly container?: string;
 }
 

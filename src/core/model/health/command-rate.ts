@@ -32,10 +32,10 @@ export interface CommandStatsSample {
   readonly replicated: ReadonlySet<string> | undefined;
 }
 
-/** Readings that are closer together are too noisy, and those further apart say nothing about the present. ms */
+/** Readings that are closer together are too noisy, and those further apart say nothing about the present. */
 const SAMPLE_INTERVAL_MS = { shortest: 500, longest: 65_000 };
 
-/** A sentinel queues up to this many commands while it connects (SENTINEL_MAX_PENDING_COMMANDS). */
+/** A sentinel queues up to this many commands while it connects. */
 const SENTINEL_MAX_PENDING_COMMANDS = 100;
 
 /** Takes out the calls that we or other nodes make at a known average rate, but not evenly. */

@@ -3,7 +3,7 @@ import type { MissingParts } from '../snapshot';
 import { networkHolderName } from '../spec';
 import { joinTexts, type Text, text } from '../text';
 
-/** What a topology has lost, in one sentence. */
+/** Describes the removed containers and network of a topology, in one sentence. */
 export function describeMissing(name: string, { nodes, network, holder }: MissingParts): Text {
   const containers = [
     ...nodes.map(({ remains }) => ({ name: remains.containerName })),

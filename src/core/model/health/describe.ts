@@ -167,7 +167,7 @@ function describedSizes(snapshot: TopologySnapshot): RoleCounts {
   return { masters, replicas: dataNodes - masters, sentinels: nodeCount(spec) - dataNodes };
 }
 
-/** By the template of an operation that names its topology. */
+/** Short titles, by the template of an operation's title that names its topology. */
 const SHORT_TITLES: Readonly<Record<string, Text>> = {
   'Backing up the data of {0}': text('Backing up'),
   'Bringing up {0}': text('Starting'),

@@ -73,7 +73,10 @@ const explainSilence = (node: NodeSnapshot, { runningOperations = [] }: Topology
 export const hasFailedUnexpectedly = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
   node !== undefined && isNotResponding(node) && !explainNodeSymptom(node, snapshot);
 
-/** What to say about a node instead of its symptom; undefined if it has none, or one that nothing explains. */
+/**
+ * The text to show for a node instead of its symptom; undefined if it has no symptom, or one that no operation
+ * explains.
+ */
 export function explainNodeSymptom(node: NodeSnapshot, snapshot: TopologySnapshot): Text | undefined {
   if (!snapshot.runningOperations) return undefined;
   if (isBeingRemoved(snapshot)) return text('being removed');
@@ -136,7 +139,7 @@ export function areMastersExplained(snapshot: TopologySnapshot): boolean {
 }
 
 const LINK_RULES: readonly RuleId[] = ['link-refused', 'link-unexplained', 'replica-behind', 'loading'];
-/** How an operation keeps clients and automatic failovers out of its way. */
+/** The rules that find what an operation does to keep clients and automatic failovers out of its way. */
 const HOLD_RULES: readonly RuleId[] = [
   'held-back',
   'failover-disabled',
@@ -185,7 +188,7 @@ const SLOT_MOVE_RULES: readonly RuleId[] = [
 /** A finding that was there before an operation began is never explained by it. */
 export function isFindingExplained({ rule, nodes, since }: Finding, snapshot: TopologySnapshot): boolean {
   if (isBeingRemoved(snapshot)) return true;
-  // Its record exists while a change runs, too.
+  // The record of an unfinished change also exists while the change runs.
   if (rule === 'unfinished-change') return (snapshot.runningOperations ?? []).length > 0;
   const isRuleIn = (rules: readonly string[]): boolean => rules.includes(rule);
   const isCausedBy = ({ effects }: RunningOperation): boolean =>

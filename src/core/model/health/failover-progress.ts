@@ -32,7 +32,7 @@ function clusterFailovers(snapshot: TopologySnapshot): readonly FailoverProgress
     .map((peer) => clusterFailoverOf(peer, snapshot));
 }
 
-/** Whether a master is running. Those who suspect it may then be the ones that are cut off, and able to do nothing. */
+/** Whether a master is running. The nodes that suspect it may then be cut off themselves, and unable to fail over. */
 function isServing(snapshot: TopologySnapshot, ip: string, port: number): boolean {
   const node = findNodeAt(snapshot, ip, port);
   return node !== undefined && (observedRole(node) === 'master' || isUnchecked(node, snapshot));
@@ -145,7 +145,7 @@ function canReplaceMaster(view: SentinelView): boolean {
   );
 }
 
-/** Sentinels are asked one by one, so the leader of a failover that has just begun can be missed. ms */
+/** Sentinels are asked one by one, so the leader of a failover that has just begun can be missed. */
 const LEADER_GRACE_MS = 5000;
 
 /** Whether the sentinels agree that the master is down, and yet none attempts a failover. */
@@ -192,7 +192,7 @@ export interface FailoverProgress {
   readonly stages: readonly FailoverStage[];
 }
 
-/** Marks the stages before `now` as done and those after it as ahead. */
+/** Marks the stages before `currentStage` as done and those after it as ahead. */
 function stagesAt(
   currentStage: number,
   stages: readonly (readonly [what: Text, detail?: Text])[],

@@ -173,7 +173,7 @@ const NOT_ASKED_TEXTS: Readonly<Record<NotAskedReason, Text>> = {
 export const whyNotAsked = ({ answer }: NodeSnapshot): Text | undefined =>
   answer.kind === 'notAsked' ? NOT_ASKED_TEXTS[answer.reason] : undefined;
 
-/** A node that was not asked is never well, and unwell only if the others say so. */
+/** A node that was not asked never counts as healthy, and counts as unhealthy only if the other nodes say so. */
 function reportedHealth(node: NodeSnapshot, why: Text, snapshot: TopologySnapshot): Health {
   const report = peerReportOn(node, snapshot);
   if (report?.isUp === false)
@@ -244,7 +244,7 @@ export const isNotResponding = (node: NodeSnapshot | undefined): boolean =>
 
 const MAX_LISTED_PROBLEMS = 2;
 
-/** Without the advice that may follow. */
+/** A message without the advice that may follow it. */
 const firstSentence = (message: Text): TextArg =>
   message.key === '{0}. {1}' ? (message.args[0] ?? message) : message;
 
@@ -258,7 +258,7 @@ export function summarizeNodeProblems(
     .map((node) => ({ n: node, health: withoutDuration(nodeHealth(node, snapshot)) }))
     .filter(({ health }) => health.level !== 'ok')
     .sort((a, b) => severityOf(b.health.level) - severityOf(a.health.level));
-  // Nodes with the same kind of problem share the words of the first.
+  // Nodes with the same kind of problem share the text of the first one.
   const groups = groupBy(
     unhealthy,
     ({ n, health }) => `${health.sentence.key} ${n.answer.kind === 'unreachable' && n.answer.reason}`,

@@ -28,7 +28,7 @@ import { onlyItem } from '../util/collections';
 import { type FailoverProgress, failoversInProgress, isWaitingToRetry } from './failover-progress';
 import { isBeingChecked, nodeHealth } from './node-health';
 
-/** What clients cannot do right now, and why: a master is gone, and nothing serves its data. */
+/** A state in which a master is gone and nothing serves its data, with the cause and the effect on clients. */
 export interface Outage {
   readonly sentence: Text;
   /** The master that is gone; undefined if it cannot be identified or there are several. */
@@ -242,7 +242,7 @@ const manualRecoveryAdvice = (lostMaster: NodeSnapshot | undefined, snapshot: To
       ? text('{0}, or use {1}', bringBackAdvice(lostMaster), userAction('failover'))
       : text('Promote a replica with {0}', userAction('failover'));
 
-/** What makes a lost master respond again. */
+/** Advice on how to make a lost master respond again. */
 function bringBackAdvice(node: NodeSnapshot): Text {
   const { name, container, answer } = node;
   if (clientRefusalReason(node) || (answer.kind === 'unreachable' && answer.reason === 'loading'))

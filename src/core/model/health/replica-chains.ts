@@ -67,7 +67,7 @@ export function isOrphanedReplica(node: NodeSnapshot, snapshot: TopologySnapshot
   return masterOf(top, snapshot) === top || (isBeingWired(snapshot) && observedRole(top) !== undefined);
 }
 
-/** The key of the shard in which such replicas are drawn. */
+/** The key of the shard in which orphaned replicas are drawn. */
 export const orphanShardKey = ({ id }: TopologySnapshot): string => `${id}/astray`;
 
 /**

@@ -16,13 +16,15 @@ import { healthDuringOutage, type Outage, outageOf } from './outage';
 import { observedPartitionOf } from './sides';
 import { diagnosedHealth, seriousFindings, topologyHealth } from './topology-health';
 
-/** A topology as the tree, the status bar and the dashboard show it: without what its operations explain. */
+/**
+ * A topology as the tree, the status bar and the dashboard show it: without the symptoms that its operations explain.
+ */
 export interface DisplayState {
   readonly health: Health;
   readonly findings: readonly Finding[];
   /** The operation that is shown in place of the health; undefined if there is none, or a problem matters more. */
   readonly doing?: Text;
-  /** Whether the health would be another without the operations. */
+  /** Whether the health would be different without the operations. */
   readonly isExplained: boolean;
 }
 

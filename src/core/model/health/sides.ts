@@ -19,9 +19,9 @@ import { memoizeByObject } from '../util/collections';
 /** The nodes of a partition that reach each other, and what they report. */
 export interface PartitionSide {
   readonly nodes: readonly NodeSnapshot[];
-  /** The nodes that they take for masters, on either side. */
+  /** The nodes that this side takes for masters, on either side. */
   readonly masters: readonly NodeSnapshot[];
-  /** The nodes that they consider down. */
+  /** The nodes that this side considers down. */
   readonly down: readonly NodeSnapshot[];
   /** How many of the sentinels, or of the cluster's masters, respond on this side. Undefined without any. */
   readonly votes: { readonly here: number; readonly all: number } | undefined;
@@ -209,7 +209,7 @@ export const describeUncoveredSlots = ({ uncovered }: PartitionSide): Text | und
       )
     : undefined;
 
-/** What follows for clients, which reach both sides. */
+/** The consequence of a partition for clients, which reach both sides. */
 export function describePartitionImpact(split: ObservedPartition, snapshot: TopologySnapshot): Text {
   const refusing = clusterDownMasters(snapshot);
   if (refusing.length > 0) {

@@ -247,14 +247,16 @@ export const levelWithFindings = (
   findings: readonly Finding[],
 ): HealthLevel => worseLevel(nodeLevel, worstFindingOn(nodeId, findings).level);
 
-/** The same with words: those of the finding, if the node itself seems well. */
+/** Like {@link levelWithFindings}, with a sentence: that of the finding, if the node itself seems healthy. */
 export function healthWithFindings(nodeId: string, baseHealth: Health, findings: readonly Finding[]): Health {
   const finding = baseHealth.level === 'ok' ? worstFindingOn(nodeId, findings).finding : undefined;
   const sentence = finding?.brief ?? finding?.what ?? baseHealth.sentence;
   return { level: levelWithFindings(nodeId, baseHealth.level, findings), sentence };
 }
 
-/** Whether a problem is about a node. One that only its peers remember is in what they say, under its address. */
+/**
+ * Whether a finding is about a node. A node that only its peers remember appears in their evidence, under its address.
+ */
 export const isMentionedInFindings = (
   findings: readonly Finding[],
   { id, name, answer }: NodeSnapshot,
@@ -294,7 +296,9 @@ export function diagnosedHealth(snapshot: TopologySnapshot, findings: readonly F
 const withProblemCount = (sentence: Text, count: number): Text =>
   text('{0} (and {1} other problems)', sentence, count);
 
-/** Findings outlast a topology that was just stopped by a moment, except those that say why it stopped. */
+/**
+ * Findings remain for a moment after a topology was stopped. They are stale then, except those that say why it stopped.
+ */
 const isStale = ({ rule }: Finding, level: HealthLevel): boolean =>
   level === 'off' && rule !== 'exited' && rule !== 'out-of-memory';
 

@@ -39,7 +39,7 @@ export interface TaggedVersion extends ServerVersion {
 /** The last minor release of the major versions that have ended. */
 const LAST_MINOR: Readonly<Record<string, number>> = { 2: 8, 3: 2, 4: 0, 5: 0, 6: 2, 7: 4 };
 
-/** What a pull of an image gives now, as far as its tag tells. Undefined for a digest without a version. */
+/** The version that a pull of an image gives, as far as its tag tells. Undefined for a digest without a version. */
 export function versionInTag(reference: string): TaggedVersion | undefined {
   const [name = '', digest] = reference.split('@');
   const tag = /:([^:/]+)$/.exec(name)?.[1] ?? 'latest';

@@ -12,7 +12,7 @@ export type WritesInRange = 'none' | 'possible' | 'certain';
 
 export interface DiscardedRangeFacts {
   readonly bytes: number;
-  /** From when the heir noticed that its link was gone until the range ended. */
+  /** From when the successor noticed that its link was gone until the range ended. */
   readonly seconds: number;
   /** Whether that link had worked until then. */
   readonly wasLinkAlive: boolean;

@@ -9,7 +9,7 @@ export type DataLoss = {
   readonly at: number;
 } & (
   | ({
-      /** It went on as master beside `heir`, and has copied that now. */
+      /** The node stayed a master beside its successor, and has since copied the successor's data. */
       readonly kind: 'discarded';
       /** Set if the backup lists the writes: those after this replication offset are the lost ones. */
       readonly listedAfter?: number | undefined;
@@ -17,18 +17,21 @@ export type DataLoss = {
       readonly hasOverflowed?: boolean | undefined;
       /** Whether SENTINEL FAILOVER replaced it while it worked. */
       readonly wasRequested?: boolean | undefined;
-      /** Set if this is only the proof that it took no writes between a restart and its demotion. */
+      /** Set if this record only proves that the node took no writes between a restart and its demotion. */
       readonly wasIdleAfterRestart?: boolean | undefined;
     } & Takeover)
   | ({
       readonly kind: 'crashed';
-      /** Set if its writes could not reach `heir` before that, because it was cut off or had been replaced. */
+      /**
+       * Set if the node's writes could not reach its successor before the crash, because it was cut off or had been
+       * replaced.
+       */
       readonly wasSplit?: boolean | undefined;
     } & Takeover)
   | { readonly kind: 'restartedStale'; readonly writes: WriteCount }
   | {
       readonly kind: 'restartedEmpty';
-      /** Undefined if nobody had counted them, so there may have been none. */
+      /** Undefined if nobody had counted the keys, so there may have been none. */
       readonly keys?: number | undefined;
       readonly isEverywhere: boolean;
     }
@@ -49,7 +52,7 @@ export const isCertainLoss = (loss: DataLoss): boolean =>
 export const backupNameOf = (loss: DataLoss): string | undefined =>
   'heir' in loss ? loss.backup : undefined;
 
-/** Whether it is the proof that a replaced master had no writes of its own. */
+/** Whether the record only proves that a replaced master had no writes of its own. */
 export const isZeroLoss = (loss: DataLoss): boolean =>
   loss.kind !== 'restartedEmpty' && loss.writes.most === 0;
 
@@ -61,20 +64,20 @@ function precisionOf(loss: DataLoss): number {
   return isSize ? 1 : 0;
 }
 
-/** Higher for the account of a loss that says more. */
+/** A score that is higher for the more detailed of two records of a loss. */
 export function lossDetailScore(loss: DataLoss): number {
   const facts = loss.kind === 'discarded' ? [true, loss.hasOverflowed, loss.wasRequested] : [];
   return precisionOf(loss) * 10 + [...facts, backupNameOf(loss)].filter(Boolean).length;
 }
 
-/** Unites two accounts of the same loss. */
+/** Merges two records of the same loss. */
 export function mergeLosses(known: DataLoss, incoming: DataLoss): DataLoss {
   const [better, other] = precisionOf(incoming) > precisionOf(known) ? [incoming, known] : [known, incoming];
   if (!('heir' in better && 'heir' in other)) return { ...better, at: known.at };
   const { writes, bytes } = better;
   const merged = { at: known.at, writes, bytes, backup: better.backup ?? other.backup };
   if (other.kind !== 'discarded') return { ...better, ...merged };
-  // A master that was first taken for crashed has turned out to have gone on beside its heir.
+  // A master that was first taken for crashed has turned out to have stayed a master beside its successor.
   if (better.kind !== 'discarded') return { ...other, ...merged };
   const hasOverflowed = better.hasOverflowed || other.hasOverflowed;
   return { ...better, ...merged, hasOverflowed, wasRequested: better.wasRequested || other.wasRequested };

@@ -12,7 +12,7 @@ export interface DiscardedRange {
   /** The master that wrote it. */
   readonly node: string;
   readonly heir: string;
-  /** The offset of the last byte before it. */
+  /** The offset of the last byte before the range. */
   readonly after: number;
   readonly end: StreamPosition;
   /** False if only a replica discarded it, after the master had gone. */
@@ -27,7 +27,10 @@ export interface DiscardedRange {
 /** Both ends of a link that still works notice its end within this time. */
 const LINK_LOSS_TOLERANCE_MS = 1000;
 
-/** Whether the heir heard from the master until their link ended. Otherwise, the range may have begun long before that. */
+/**
+ * Whether the successor heard from the master until their link ended. Otherwise, the range may have begun long before
+ * that.
+ */
 export const wasLinkAlive = ({ node, promotion }: DiscardedRange, logs: ReplicationLogs): boolean =>
   logs
     .get(node)
@@ -109,7 +112,7 @@ function findDivergence(history: StreamHistory, position: StreamPosition): Diver
     refusals.flatMap((refusal): Partial<Divergence>[] => {
       if (refusal.kind === 'otherId') {
         if (refusal.askedId !== position.replicationId) return [];
-        // A replica refuses its own replicas too, so the heir is whoever began the stream.
+        // A replica refuses its own replicas too, so the successor is the node that began the stream.
         const successor =
           forks.find(({ replicationId }) => replicationId === refusal.ownId)?.node ?? refusingNode;
         const after = lastSharedOffset(position, endOfStream(refusal.ownId), forks);
@@ -131,7 +134,7 @@ function findDivergence(history: StreamHistory, position: StreamPosition): Diver
     : closestMaster(history, position);
 }
 
-/** The responding master that has most of what leads up to a position. */
+/** The responding master that has the largest part of the stream that leads up to a position. */
 function closestMaster({ topology, forks }: StreamHistory, position: StreamPosition): Divergence | undefined {
   return mastersOf(topology)
     .flatMap((master) => {

@@ -16,7 +16,7 @@ interface TrackedStream {
   /** Whether it has been the master of this stream. */
   readonly wasMaster: boolean;
   readonly history: WriteHistory;
-  /** What it had received as a replica, before it was promoted. */
+  /** The writes that the server had received as a replica, before it was promoted. */
   readonly replicaHistory: WriteHistory | undefined;
   readonly firstReplyAt: number;
   reply: DataAnswer;
@@ -28,7 +28,7 @@ interface TrackedStream {
   lastWriteWindow?: readonly [after: number, before: number];
   /** For how long we have not polled the topology since the last reply, ms. */
   unwatchedMs: number;
-  /** What its backlog has told of the time before polling began. */
+  /** The writes that its backlog shows for the time before polling began. */
   backlogCount?: CountedWrites;
   /** The node that was last seen to continue this stream as master. */
   heir?: Successor | undefined;
@@ -58,7 +58,7 @@ interface Successor {
   readonly offset: number;
 }
 
-/** What the store knows besides the topology. */
+/** The facts that the store knows besides the topology. */
 export interface LossContext {
   /** ms since 1970 */
   readonly now: number;
@@ -67,13 +67,13 @@ export interface LossContext {
   readonly drills: readonly { readonly node: string }[];
 }
 
-/** After a longer break in polling, a whole failover may have gone unseen. ms */
+/** After a longer break in polling, a whole failover may have gone unseen. */
 const POLL_GAP_TOLERANCE_MS = 10_000;
 
-/** Polls are at most a minute apart. After a longer break, the last count of keys says nothing. ms */
+/** Polls are at most a minute apart. After a longer break, the last count of keys says nothing. */
 const MAX_KEY_COUNT_AGE_MS = 65_000;
 
-/** A client whose last write was seen longer before a master's last reply had stopped writing. ms */
+/** If the last write was seen longer than this before a master's last reply, its clients had stopped writing. */
 const MAX_LAST_WRITE_AGE_MS = 1500;
 
 const isWriting = ({ lastWriteWindow, reply }: TrackedStream): boolean =>
@@ -125,7 +125,10 @@ export class LossTracker {
   readonly #ended = new Set<TrackedStream>();
   /** The masters that another node has taken over from while they were down. */
   readonly #replaced = new Set<string>();
-  /** By node id, the losses of crashed masters that have not copied their heirs yet. A start may still back them up. */
+  /**
+   * By node id, the losses of crashed masters that have not copied their successors yet. A start may still back them
+   * up.
+   */
   readonly #crashes = new Map<string, Crash>();
   #polledAt: number | undefined;
 
@@ -166,7 +169,7 @@ export class LossTracker {
     return { losses: [...losses, ...this.#backedUpCrashes(context)], soleWrites };
   }
 
-  /** Reports the loss of a crashed master once more if its data was backed up before it copied its heir. */
+  /** Reports the loss of a crashed master once more if its data was backed up before it copied its successor. */
   #backedUpCrashes({ backups }: LossContext): DataLoss[] {
     return [...this.#crashes.values()].flatMap((crash) => {
       const backup = backupOfNode(backups, crash.node, crash.at);
@@ -265,7 +268,8 @@ export class LossTracker {
     const successors = this.#findSuccessors();
     for (const stream of this.#streams.values()) {
       if (!stream.wasMaster || stream.exit) continue;
-      // The heir forgets where it came from at the next failover, and is none once it follows its master again.
+      // The successor forgets where it came from at the next failover, and stops being the successor once it follows
+      // its master again.
       const isSuccessorReplicaAgain =
         stream.heir && this.#streams.get(stream.heir.stream.node)?.id === stream.id;
       stream.heir = successors.get(stream.id) ?? (isSuccessorReplicaAgain ? undefined : stream.heir);

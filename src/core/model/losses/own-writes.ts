@@ -36,7 +36,7 @@ export const countUnreplicatedWrites = (
   nodeId: string,
 ): number | undefined => summary?.after.find(({ node }) => node === nodeId)?.count;
 
-/** What a master replicates besides writes. */
+/** The commands that a master replicates besides writes. */
 const NON_WRITE_COMMANDS: ReadonlySet<string> = new Set(
   'CLUSTER EXEC MULTI PING PUBLISH REPLCONF SCRIPT SELECT SPUBLISH'.split(' '),
 );

@@ -7,7 +7,10 @@ import { forksInReplies, type StreamFork } from './stream-forks';
 
 export interface LoggedPromotion extends Omit<StreamFork, 'node'> {
   readonly at: number;
-  /** When it noticed that the link to its master was gone, which may be long after it last heard from that. */
+  /**
+   * When the server noticed that the link to its master was gone, which may be long after it last heard from the
+   * master.
+   */
   readonly linkLostAt: number;
   /** The host and port of that master. */
   readonly master: readonly [host: string, port: number] | undefined;
@@ -37,7 +40,7 @@ export interface MasterStart {
   readonly loaded: 'nothing' | 'snapshot' | 'appendOnlyFile';
 }
 
-/** Why a master did not grant it. */
+/** The reason that a master gave for refusing a partial resynchronization. */
 export type PsyncRefusal = { readonly start: MasterStart | undefined } & (
   | { readonly kind: 'tooFar'; readonly askedOffset: number; readonly lastOffset: number }
   | { readonly kind: 'otherId'; readonly askedId: string; readonly ownId: string }

@@ -4,8 +4,8 @@ import type { DataLoss } from './data-loss';
 import type { ReplicationLogs } from './replication-log';
 
 /**
- * The losses of masters that were cut off, came back from a restart as masters, and then had to copy another one. Such a
- * master has forgotten its stream, so only the record of the partition links its log to the writes that it had.
+ * The losses of masters that were cut off, came back from a restart as masters, and then had to copy another one. Such
+ * a master has forgotten its stream, so only the record of the partition links its log to the writes that it had.
  * @param explainedStreams the replication ids of the streams whose ends the logs explain by themselves
  */
 export function lossesAfterRestart(

@@ -13,13 +13,16 @@ import { findRefusingStreamId, knownForks, type ReplicationLogs } from './replic
 import type { Rollback } from './restarted-masters';
 import { lastSharedOffset } from './stream-forks';
 
-/** A master that ran beside its heir after a restart, and then copied it. Nodes are given by id, and times are the server's. */
+/**
+ * A master that ran beside its successor after a restart, and then copied it. Nodes are given by id, and times are the
+ * server's.
+ */
 export interface ReturnedMaster {
   readonly node: string;
   readonly heir: string;
   /** The replication id that it had in between. */
   readonly stream: string;
-  /** How much the heir has of the stream from before the restart. */
+  /** How much the successor has of the stream from before the restart. */
   readonly inherited: StreamPosition;
   readonly startedAt: number;
   readonly demotedAt: number;
@@ -70,7 +73,10 @@ export function findReturnedMasters(topology: TopologySnapshot, logs: Replicatio
   );
 }
 
-/** Whether a replica has copied a returned master for a while, but the heir has kept all that the replica discarded. */
+/**
+ * Whether a replica has copied a returned master for a while, but the successor has kept all that the replica
+ * discarded.
+ */
 export const undoesRollback = (returned: ReturnedMaster, { loss, offset }: Rollback): boolean =>
   returned.node === loss.node &&
   returned.inherited.replicationId === loss.stream &&

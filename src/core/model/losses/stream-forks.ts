@@ -22,7 +22,7 @@ export const forksInReplies = (topology: TopologySnapshot): StreamFork[] =>
     return forkPositionOf(replication).map((parent) => ({ node: node.id, replicationId, parent }));
   });
 
-/** Where a responding data node stands. A replica that has never synchronized stands nowhere. */
+/** The stream position of a responding data node. A replica that has never synchronized has no meaningful position. */
 export function streamPositionOf(node: NodeSnapshot): StreamPosition | undefined {
   const replication = replicationOf(node);
   return replication && { replicationId: replication.replicationId, offset: replication.offset };

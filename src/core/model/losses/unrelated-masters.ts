@@ -15,9 +15,10 @@ import {
 import { lastSharedOffset, type StreamFork, streamPositionOf } from './stream-forks';
 
 /**
- * The losses of masters that have copied such another one. Whether they had writes of their own is unknown.
+ * The losses of masters that have copied a master with no known history. Whether they had writes of their own is
+ * unknown.
  * @param explainedStreams the replication ids of the streams whose ends offsets do explain
- * @param toLocalTime converts a time in a log
+ * @param toLocalTime converts a time in a log to this machine's clock
  */
 export function lossesToUnrelatedMasters(
   topology: TopologySnapshot,
@@ -73,7 +74,7 @@ export function lossesToUnrelatedMasters(
   return [...backedUp, ...logged].filter(({ stream }) => !explainedStreams.includes(stream));
 }
 
-/** The master that a promoted node has copied, if that had synchronized with nobody since the promotion. */
+/** The master that a promoted node has copied, if that master had synchronized with nobody since the promotion. */
 function outdatedMaster(
   logs: ReplicationLogs,
   { at, position, promotion, wasMaster }: FailedResync,
@@ -86,7 +87,10 @@ function outdatedMaster(
   )[0];
 }
 
-/** The master that a promoted node has copied, if that descends from the same stream without any of the promoted node's. */
+/**
+ * The master that a promoted node has copied, if that master descends from the same stream but has nothing of the
+ * promoted node's own stream.
+ */
 function rivalMaster(
   logs: ReplicationLogs,
   forks: readonly StreamFork[],

@@ -58,7 +58,7 @@ export class WriteHistory {
   add(offset: number, writes: number, getForkOffsets: () => readonly number[]): void {
     const samples = this.#samples;
     this.#last = { offset, writes: this.#last.writes + writes };
-    // Of a quiet time, its first and last sample tell all.
+    // For a time without writes, the first and the last sample are enough.
     if (samples.at(-2)?.writes === this.#last.writes) samples.pop();
     samples.push(this.#last);
     if (samples.length < 2 * RECENT_SAMPLE_COUNT) return;

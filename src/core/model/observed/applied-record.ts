@@ -4,13 +4,13 @@ import type { UnfinishedChange } from './unfinished-change';
 /** A topology's spec after it was changed. It overrides the labels of the containers, which cannot change. */
 export interface AppliedRecord {
   readonly spec: Spec;
-  /** The names of the nodes that it had then. */
+  /** The names of the nodes that the topology had when the record was written. */
   readonly nodes: readonly string[];
   readonly unfinished?: UnfinishedChange | undefined;
 }
 
 /**
- * The recorded spec, with what additions and removals have changed since.
+ * The recorded spec, updated for the nodes that were added and removed since.
  * @param labelSpec the spec from the labels, with the current sizes
  */
 export function recordedSpec(labelSpec: Spec, nodes: readonly string[], record: AppliedRecord): Spec {

@@ -1,4 +1,7 @@
-/** What an operation notes before it changes a server for a while. topologies/temporary-changes writes and undoes it. */
+/**
+ * The note that an operation stores before it changes a server for a while. topologies/temporary-changes writes the
+ * note and undoes the change.
+ */
 
 /** The settings that operations change for a while. Their values are stored in labels, so none may be a secret. */
 export const TEMPORARY_SETTINGS = [
@@ -45,7 +48,7 @@ export interface LockoutChange extends ChangedNode {
 /** The server is restarted, and forgets the settings and users that are in no file. A {@link SavedSettings} has them. */
 export interface RestartChange extends ChangedNode {
   readonly kind: 'restart';
-  /** That of the process which had them. */
+  /** The run id of the process that had the settings. */
   readonly runId?: string | undefined;
 }
 
@@ -67,7 +70,7 @@ export interface ChangeNote {
   readonly topology: string;
   /** When it was written, ms since 1970. */
   readonly at: number;
-  /** The lease of the process that is at work; undefined once it has given up. */
+  /** The lease of the process that makes the changes; undefined once that process has given up. */
   readonly creator: string | undefined;
   /** In the order in which they are made. */
   readonly changes: readonly TemporaryChange[];

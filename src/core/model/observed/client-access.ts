@@ -1,14 +1,14 @@
 import type { Text } from '../text';
 
 /**
- * What a client meets at an address. `silent`: nothing replies. `refused`: the server turns it away. `other`: another server
- * or program replies. `unverified`: a server replies, but does not say which it is.
+ * The result of connecting to an address as a client. `silent`: nothing replies. `refused`: the server turns the client
+ * away. `other`: another server or program replies. `unverified`: a server replies, but does not say which it is.
  */
 export type ConnectionOutcome =
   | { readonly outcome: 'reached' }
   | { readonly outcome: 'silent' | 'refused' | 'other' | 'unverified'; readonly cause: string };
 
-/** What one node needs, so that clients outside its network can reach it. */
+/** The changes that one node needs, so that clients outside its network can reach it. */
 export interface NodeAccessFix {
   readonly nodeId: string;
   readonly name: string;
@@ -40,14 +40,14 @@ export interface AccessVerdict {
   readonly isTried: boolean;
   /** Why not, or the limits of a yes. */
   readonly reason?: Text | undefined;
-  /** Where the client begins, for a yes without limits. */
+  /** The address at which the client connects first, for a yes without limits. */
   readonly way?: Text | undefined;
   /** Set for a no if nothing suggests that a client is meant to be there. */
   readonly isIntended?: boolean | undefined;
   readonly cure?: ClientAccessFix | undefined;
 }
 
-/** It never affects the health. */
+/** Client access never affects a topology's health. */
 export interface ClientAccess extends Readonly<Record<ClientOrigin, AccessVerdict>> {
   /** The host name of this machine. */
   readonly machine: string;

@@ -25,7 +25,7 @@ export const STORED_FAULTS = [...FAULTS, 'none'] as const;
 
 export type Fault = (typeof STORED_FAULTS)[number];
 
-/** What restores service while a node is away, as far as a snapshot tells. */
+/** The mechanism that restores service while a node is away, as far as a snapshot tells. */
 export type ExpectedRecovery =
   /** Writing clients do not need the node. */
   | { readonly kind: 'unneeded'; readonly expect: Text }
@@ -64,7 +64,7 @@ export interface RequestSummary {
   readonly slow: number;
   /** The longest time from a request that failed or was slow until one was answered, ms. */
   readonly longestOutageMs: number;
-  /** Whether the last ones were answered in time. */
+  /** Whether the last requests were answered in time. */
   readonly recovered: boolean;
   readonly lastError: string | undefined;
   /** How many got the status 429. They count as answered, since the drill's own requests use up a rate limit. */
@@ -77,7 +77,7 @@ export interface RequestReport {
   /** Without the query, which may hold a token. */
   readonly url: string;
   readonly summary: RequestSummary;
-  /** Set if a rate limit turned most of the last ones away. */
+  /** Set if a rate limit rejected most of the last requests. */
   readonly endedLimited?: boolean;
 }
 
@@ -127,7 +127,7 @@ export interface WritesPerInterval {
   readonly failed: readonly number[];
 }
 
-/** What a drill meant for the client that writes to one master, or to whichever node replaces it. */
+/** The impact of a drill on the client that writes to one master, or to whichever node replaces it. */
 export interface ClientImpact {
   /** Name of the master it wrote to at first. */
   readonly master: string;
@@ -158,7 +158,7 @@ export interface DrillOutcome {
   readonly masterAfter: string | undefined;
   /** The topology's health at the end of the drill, if it was worse than before. */
   readonly trouble: Text | undefined;
-  /** What it meant for the user's own programs; undefined if they were not observed. */
+  /** The impact on the user's own programs; undefined if they were not observed. */
   readonly programs?: readonly ProgramImpact[];
   /** Set if a program was started for the drill. */
   readonly run?: ProgramRun | undefined;
@@ -177,7 +177,7 @@ export interface DrillEvent {
   readonly what: Text;
 }
 
-/** A drill as stored in its timeline entry. It must hold all a report needs, because nothing else is kept. */
+/** A drill as stored in its activity entry. It must hold all a report needs, because nothing else is kept. */
 export interface DrillReport extends DrillOutcome {
   /** What happened between the fault and the end, in chronological order. */
   readonly events: readonly DrillEvent[];

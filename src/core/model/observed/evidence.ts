@@ -4,8 +4,8 @@ import type { ProcessFacts } from './process-facts';
 import type { TimeSeriesUse } from './time-series';
 
 /**
- * What the rules in `findings` need beyond a node's regular answers. Collected once a minute, and only while a view
- * shows the topology. Never holds a password, only whether one is set and for which user.
+ * The facts that the rules in `findings` need beyond a node's regular answers. Collected once a minute, and only while
+ * a view shows the topology. Never holds a password, only whether one is set and for which user.
  */
 export interface NodeEvidence {
   /** When it was collected, ms since 1970. */
@@ -60,7 +60,7 @@ export interface NodeEvidence {
   readonly settings?: ObservedSettings | undefined;
   /** Whether a command may have changed its settings or its role since it started; undefined if it does not say. */
   readonly changedSinceStart?: { readonly settings: boolean; readonly role: boolean } | undefined;
-  /** Whom it lets in, according to its ACL. */
+  /** The users that the server admits, according to its ACL. */
   readonly access?: ServerAuthRules | undefined;
   readonly deniedCommands?: readonly DeniedCommands[] | undefined;
   /** The users as which sentinels are connected to it. Asked only if some user is restricted. */
@@ -68,7 +68,7 @@ export interface NodeEvidence {
   /** What its ACL has refused, newest first. */
   readonly aclLog?: readonly AclLogEntry[] | undefined;
   readonly wrongClients?: MisdirectedCommandCounts | undefined;
-  /** Since it started, and since the previous evidence. */
+  /** The error counts since the server started, and since the previous evidence. */
   readonly errors?: ErrorCounts | undefined;
   readonly newErrors?: ErrorCounts | undefined;
   /**
@@ -210,7 +210,7 @@ export const OWNER_CHOICE_SETTINGS = [
   'replicaof',
 ] as const;
 
-/** What its command and configuration file say about them. */
+/** The values that a node's command and configuration file give these settings. */
 export type StartupChoices = Readonly<Partial<Record<(typeof OWNER_CHOICE_SETTINGS)[number], string>>>;
 
 /** Picks the settings from the lines of a configuration, each split into words. The last of several counts. */
@@ -228,7 +228,10 @@ export function pickObservedSettings(directives: Iterable<readonly string[]>): O
   return settings;
 }
 
-/** What sentinels send to data nodes. The last five form the transaction that changes a role (sentinelSendSlaveOf). */
+/**
+ * The commands that sentinels send to data nodes. The last five form the transaction that changes a role
+ * (sentinelSendSlaveOf).
+ */
 export const SENTINEL_COMMANDS = [
   'ping',
   'info',
@@ -241,7 +244,7 @@ export const SENTINEL_COMMANDS = [
   'exec',
 ] as const;
 
-/** What sentinels send to each other to agree on a failover. */
+/** The commands that sentinels send to each other to agree on a failover. */
 export const SENTINEL_PEER_COMMANDS = ['ping', 'sentinel|is-master-down-by-addr'] as const;
 
 export const REPLICA_COMMANDS = ['psync', 'replconf'] as const;
@@ -282,9 +285,14 @@ export interface MisdirectedCommandCounts {
 export type ErrorCounts = Readonly<Record<string, number>>;
 
 export interface DnsLookupEvidence {
-  /** An address if that is known to be all that it has. Nothing is looked up then. */
+  /**
+   * The master's host name, or its IP address if the node is known to have no name for it. Nothing is looked up then.
+   */
   readonly name: string;
-  /** Set if it is not known whether it has a name at all. That of the master's container is tried instead. */
+  /**
+   * Set if it is not known whether the node has a name for its master. The name of the master's container is tried
+   * instead.
+   */
   readonly isGuess?: boolean | undefined;
   /** When it was tried, ms since 1970. */
   readonly at: number;
@@ -381,7 +389,7 @@ export interface SentinelFileEvidence {
 export interface ModulesEvidence extends BundledModules {
   /** The lines of its configuration file that load these modules a second time. */
   readonly lines: readonly string[];
-  /** What the server said when it exited because of that. */
+  /** The message with which the server exited because of the duplicates. */
   readonly ended: string | undefined;
 }
 
@@ -412,7 +420,7 @@ export interface ServerDataFile {
   /** Where it is on its machine, whatever a container calls it. */
   readonly place: string;
   readonly machine: string | undefined;
-  /** If not, the server only loads it when it starts. */
+  /** If false, the server only loads the file when it starts. */
   readonly writes: boolean;
 }
 
@@ -480,7 +488,7 @@ export interface FoundStrandedKeys {
 /** `moving`: a migration may explain such keys. `unknown`: the server did not count them. */
 export type StrandedKeys = FoundStrandedKeys | { readonly kind: 'none' | 'moving' | 'unknown' };
 
-/** Whom a server lets in. Shown to users, so it never holds passwords or their hashes. */
+/** The users that a server admits. Shown to users, so it never holds passwords or their hashes. */
 export interface ServerAuthRules {
   /** For clients that give no user name and so become `default`: `open` to all, `password` required, or `closed`. */
   readonly unnamed: 'open' | 'password' | 'closed';

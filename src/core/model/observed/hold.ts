@@ -14,7 +14,7 @@ export interface Hold {
   readonly topology: string;
   readonly node: string;
   readonly setting: HeldSetting;
-  /** What to set it back to. */
+  /** The value to restore. */
   readonly value: string;
   /** For a sentinel: the name of the master that the setting is about. */
   readonly masterName?: string | undefined;

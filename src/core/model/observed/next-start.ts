@@ -1,7 +1,10 @@
 import type { FilePosition } from '../../startup/traced';
 import type { Text } from '../text';
 
-/** What `docker compose down` and `up` would make of a topology, and how to change its files for the better. */
+/**
+ * The predicted state of a topology after `docker compose down` and `up`, and the changes to its files that would
+ * improve it.
+ */
 export interface NextStart {
   /** The Compose files that the containers' labels name. */
   readonly files: readonly string[];
@@ -63,7 +66,7 @@ export interface ComposePatch {
   readonly result: Pick<NextStart, 'outlook' | 'problems' | 'notChecked'>;
   /** What would keep each data node's keys, once the patch is applied. */
   readonly dataKeeping: readonly DataRetention[];
-  /** What Compose and the engine add to the plan. Every patch that is offered has it. */
+  /** The results of checking the patch with Compose and the engine. Every patch that is offered has them. */
   readonly review?: PatchReview | undefined;
   /** The servers whose data is backed up before it is applied. Every patch that is offered has them. */
   readonly atStake?: readonly ServerToBackUp[];

@@ -1,9 +1,9 @@
 import type { Shape } from '../spec';
 import type { Text } from '../text';
 
-/** What was seen of a user's program during an event. Operations and their results carry it. */
+/** The observed impact of an event on a user's program. Operations and their results carry it. */
 
-/** What tells programs apart. Connections that have all of it in common belong to one program. */
+/** The fields that tell programs apart. Connections that have all of them in common belong to one program. */
 export type ProgramIdentity = {
   readonly name: string;
   readonly library: string;
@@ -15,7 +15,10 @@ export type ProgramIdentity = {
   readonly builtWith?: string | undefined;
 };
 
-/** Clients treat these differently: a timeout for commands mostly applies to neither of the other two. */
+/**
+ * Clients treat these kinds differently: a timeout for commands mostly applies to neither blocking commands nor
+ * subscriptions.
+ */
 export type WorkKind = 'command' | 'blocking' | 'subscription';
 
 /** Work that was still waiting when its time to move was up, or at the end. */
@@ -119,7 +122,7 @@ interface LostCommand {
   readonly possible: number;
 }
 
-/** What a failure, a failover or a migration meant for one program. */
+/** The impact of a failure, a failover or a migration on one program. */
 export interface ProgramImpact extends ProgramIdentity {
   readonly connections: number;
   /** Commands per second before; undefined if the servers do not count them for each connection. */
@@ -187,7 +190,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly unreadable?: boolean | undefined;
 }
 
-/** What an event meant for the user's programs, as stored in its timeline entry. */
+/** The impact of an event on the user's programs, as stored in its activity entry. */
 export interface ProgramsReport {
   /** When it happened, ms since 1970. Identifies the report. */
   readonly at: number;

@@ -5,7 +5,7 @@ const FIRST_CLUSTER_AWARE_VERSION = 80_990;
 export const needsClusterRefresh = (info: string): boolean =>
   Number(/^module:name=timeseries,ver=(\d+)/m.exec(info)?.[1]) < FIRST_CLUSTER_AWARE_VERSION;
 
-/** What a server has been sent since its start, or since CONFIG RESETSTAT. */
+/** The time series commands that a server has been sent since its start, or since CONFIG RESETSTAT. */
 export interface TimeSeriesUse {
   readonly isUsed: boolean;
   readonly isQueriedByLabel: boolean;

@@ -1,4 +1,4 @@
-/** What a topology should become. */
+/** The spec that a topology should get. */
 export interface ApplyRequest {
   /** As in a topology file. Null resets a field to its default. */
   readonly fields: Readonly<Record<string, unknown>>;
@@ -6,7 +6,7 @@ export interface ApplyRequest {
   readonly omitted: 'default' | 'keep';
 }
 
-/** What the servers cannot tell about a change that was begun, and what the next one needs to finish it. */
+/** The facts about an unfinished change that the servers cannot tell, and that the next change needs to finish it. */
 export interface UnfinishedChange {
   /** The fields that are being changed. */
   readonly fields: readonly string[];
@@ -22,6 +22,9 @@ export interface UnfinishedChange {
   readonly rebalance: boolean;
   /** The lease of the work on it, if the record names one. */
   readonly creator?: string | undefined;
-  /** What a repair applies again. Undefined after a failure or a cancellation, where the user decides how to go on. */
+  /**
+   * The request that a repair applies again. Undefined after a failure or a cancellation, where the user decides how to
+   * go on.
+   */
   readonly request?: ApplyRequest | undefined;
 }

@@ -152,7 +152,10 @@ export function refusalCounts(info: Info): ReadonlyMap<string, number> {
   );
 }
 
-/** The same for all other errors. Scripts can return any text as an error, so only a word in capitals counts as a code. */
+/**
+ * How often a server returned any other error, by code. Scripts can return any text as an error, so only a word in
+ * capitals counts as a code.
+ */
 export function errorCounts(info: Info): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const [field, value] of info) {

@@ -15,7 +15,7 @@ export const parseClusterNodes = (reply: string): ClusterNodes =>
 /** The fifth and sixth fields of a line: the times of the last ping and pong. */
 const PING_PONG_TIMES = / \d+ \d+(?= \d+ (?:dis)?connected)/g;
 
-/** Caches what a parser returns for up to `most` texts. The cache is cleared when it is full. */
+/** Caches what a parser returns for up to `maxEntries` texts. The cache is cleared when it is full. */
 function memoize<T>(maxEntries: number, parse: (text: string) => T): (text: string) => T {
   const results = new Map<string, T>();
   return (text) => {

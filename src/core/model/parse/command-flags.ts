@@ -1,4 +1,4 @@
-/** Commands that wait for data, as workers of a queue do, for as long as a server has not named its own. */
+/** Commands that wait for data, as workers of a queue do. This list is used until a server has reported its own. */
 export const KNOWN_BLOCKING_COMMANDS: ReadonlySet<string> = new Set(
   'blpop brpop brpoplpush blmove blmovem blmpop bzmove bzmpop bzpopmin bzpopmax xread xreadgroup ts.read'.split(
     ' ',

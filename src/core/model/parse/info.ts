@@ -174,7 +174,9 @@ function parseFormerHistory(info: Info): FormerReplicationHistory | undefined {
   };
 }
 
-/** By the server's clock. It may be a second late, because the uptime is rounded down. */
+/**
+ * The time at which a server started, by its own clock. It may be a second late, because the uptime is rounded down.
+ */
 export const startTimeOf = (info: Info | undefined): number =>
   Number(info?.get('server_time_usec')) / 1000 - Number(info?.get('uptime_in_seconds')) * 1000;
 

@@ -17,7 +17,7 @@ export interface SentCommand {
 export const isSentinelHello = ({ name, word }: SentCommand): boolean =>
   (name === 'PUBLISH' || name === 'SUBSCRIBE') && word(1) === '__sentinel__:hello';
 
-/** What drills keep of a command: neither keys nor values. */
+/** The part of a command that drills keep: neither keys nor values. */
 export interface MonitoredCommand extends Pick<SentCommand, 'at' | 'source'> {
   /** As in `CLIENT LIST`: in lowercase, and with its subcommand if that decides whether it writes. */
   readonly name: string;

@@ -19,11 +19,14 @@ export const SIGNATURE_BYTES = 12;
 
 const FLAGS_OFFSET = 11;
 
-/** Also one of a later version. That is a control character, which keeps out texts that begin with these letters. */
+/**
+ * Whether a file begins with an envelope, also one of a later version. The version byte is a control character, which
+ * rules out texts that begin with the same letters.
+ */
 export const hasEnvelope = (beginning: Uint8Array): boolean =>
   String.fromCharCode(...beginning.subarray(0, 3)) === 'VCS' && (beginning[3] ?? 0xff) < 0x09;
 
-/** What it takes to find the blocks of a frame, and its end. Sizes are in bytes. */
+/** The facts needed to find the blocks of a frame, and its end. Sizes are in bytes. */
 export interface CompressionFrame {
   readonly codec: SnapshotCodec;
   readonly hasChecksum: boolean;

@@ -17,7 +17,7 @@ export const hasRejectedSnapshot = (output: string): boolean =>
 export const hasLoggedFatalError = (output: string): boolean =>
   /BUG REPORT START|Fatal error loading|Internal error in RDB reading(?!.*resuming operation)/.test(output);
 
-/** What servers log when they cannot load a snapshot (rdb.c), the most specific first. */
+/** The messages that servers log when they cannot load a snapshot (rdb.c), the most specific first. */
 const LOAD_ERROR_ADVICE: readonly (readonly [RegExp, Text])[] = [
   [
     /no matching module|module data I can't load/i,
@@ -52,7 +52,7 @@ const LOAD_ERROR_ADVICE: readonly (readonly [RegExp, Text])[] = [
   [/-> (Stream .* loading failed|Error reading the consumer)/, text('The file is truncated or damaged.')],
 ];
 
-/** What servers warn of on some machines, whether they start or not. */
+/** Warnings that servers log on some machines, whether they start or not. */
 const IRRELEVANT_WARNING =
   /^(WARNING|Warning: no config file|Server (started|initialized))|bus port is not authenticated/;
 

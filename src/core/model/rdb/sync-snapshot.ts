@@ -10,7 +10,7 @@ const SYNC_STARTED_MESSAGE = /Starting BGSAVE for SYNC with target: disk|Full re
 /** Logged by the server itself for SAVE and at a shutdown, and by its child for every BGSAVE. */
 const SAVED_MESSAGE = /DB saved on disk/;
 
-/** Between the log entry and the fork, or between the clocks of two machines. In ms. */
+/** The time between the log entry and the fork, or the difference between the clocks of two machines. */
 const SYNC_TIME_TOLERANCE_MS = 5000;
 
 /**

@@ -13,9 +13,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { memoizeByObject } from '../util/collections';
 
 /**
- * - `container`: that of a container or pod of the topology, or any other in their subnets, even if nobody has it now.
+ * The kind of target to which an address leads.
+ * - `container`: a container or pod of the topology, or any other address in their subnets, even if nobody has it now.
  * - `host`: the engine's machine, by one of its own addresses or as the gateway of a network.
- * - `loopback`: whoever dials it.
+ * - `loopback`: whoever connects to it.
  * - `elsewhere`: another machine.
  * - `unknown`: nothing that we can see tells.
  */
@@ -60,7 +61,7 @@ export function classifyAddress(host: string, snapshot: TopologySnapshot): Addre
   return isRemote ? 'elsewhere' : 'unknown';
 }
 
-/** The places at which nodes are connected to a server with data. */
+/** The kinds of address at which nodes are connected to a server with data. */
 const addressKindsInUse = memoizeByObject(
   (snapshot: TopologySnapshot): ReadonlySet<AddressKind> =>
     new Set(

@@ -9,7 +9,10 @@ import type { Finding } from './rule';
 
 export const isOwnersChoice = ({ isChoice }: Finding): boolean => isChoice === true;
 
-/** Picks those settings from the lines of a configuration. Undefined if an included file may set them too. */
+/**
+ * Picks the settings that may be the owner's choice from the lines of a configuration. Undefined if an included file
+ * may set them too.
+ */
 export function pickStartupChoices(directives: readonly (readonly string[])[]): StartupChoices | undefined {
   const settings: Partial<Record<keyof StartupChoices, string>> = {};
   for (const [rawName = '', ...values] of directives) {

@@ -79,7 +79,10 @@ const REPAIR_DESCRIPTIONS = {
   settleAddition: text('Remove the partly added nodes, or finish adding them.'),
 };
 
-/** What a repair has done, in words that follow no other. @param changedNames the names of the nodes that its steps ran on */
+/**
+ * Describes a finished repair, in a sentence that stands alone.
+ * @param changedNames the names of the nodes that its steps ran on
+ */
 export function describeFinishedRepair(repair: Repair, changedNames: readonly string[]): Text {
   const names = [...new Set(changedNames)];
   const nodeNames =
@@ -102,7 +105,7 @@ export function describeFinishedRepair(repair: Repair, changedNames: readonly st
   }
 }
 
-/** For the repairs whose words name nothing but the changed nodes. */
+/** For the repairs whose sentence names nothing but the changed nodes. */
 const FINISHED_REPAIR_DESCRIPTIONS = {
   createCluster: () => text('Created the cluster'),
   renewSentinelIds: (nodeNames) => text('Restarted {0} without the duplicate sentinel id', nodeNames),

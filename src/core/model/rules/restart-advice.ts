@@ -5,7 +5,7 @@ import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { userAction } from '../user-actions';
 
-/** One that we cannot ask may have keys. */
+/** A node that we cannot ask may have keys. */
 const mayHaveData = ({ intended, answer }: NodeSnapshot): boolean =>
   intended !== 'sentinel' &&
   answer.kind !== 'notRunning' &&
@@ -34,7 +34,7 @@ function restartSentence(nodes: readonly NodeSnapshot[]): Text {
     : text('Then restart {0}.', joinFirstNames(nodes));
 }
 
-/** What to know before containers are replaced; undefined if nothing is lost. */
+/** A warning to show before containers are replaced; undefined if nothing is lost. */
 function recreationWarning(nodes: readonly NodeSnapshot[]): Text | undefined {
   const byHand = startedByHand(nodes);
   const withData = nodes.filter(

@@ -9,7 +9,7 @@ import type { RuleId } from './rule-id';
 /** `info` is advice: it harms nothing today and would not stop a failover, so it does not affect the health. */
 export type FindingSeverity = 'error' | 'warning' | 'info';
 
-/** What a server or its engine said or, in parentheses, what we observed. Never translated. */
+/** A quote from a server or its engine or, in parentheses, an observation of ours. Never translated. */
 export interface EvidenceLine {
   readonly node: string;
   readonly words: string;
@@ -29,7 +29,7 @@ export interface RuleMatch {
   /** Only if it is not the first of the rule's severities. */
   readonly severity?: FindingSeverity;
   readonly what: Text;
-  /** The same without the names of its nodes, to be shown beside each of them. */
+  /** The message without the names of its nodes, to be shown beside each of them. */
   readonly brief?: Text;
   /** Why it matters. */
   readonly why: Text;
@@ -37,7 +37,7 @@ export interface RuleMatch {
   readonly nodes: readonly string[];
   readonly evidence: readonly EvidenceLine[];
   readonly remedy: Remedy;
-  /** What the advice tells the user to run, for a POSIX shell. A command may take several lines. */
+  /** The commands that the advice tells the user to run, for a POSIX shell. A command may take several lines. */
   readonly commands?: readonly string[];
   readonly explains?: readonly Symptoms[];
   /** A repair that is made only if it is asked for by name: another finding explains this one, or the user chose it. */
@@ -62,8 +62,8 @@ export interface Finding extends RuleMatch {
 }
 
 /**
- * What may be missing although a node responds to INFO (inputs.ts). `members`: the list of all servers, with their
- * addresses. `process`: whether a server runs, and how it ended. `everyNode`: none was left unasked.
+ * Data that may be missing although a node responds to INFO (inputs.ts). `members`: the list of all servers, with their
+ * addresses. `process`: whether a server runs, and how it ended. `everyNode`: no node was left unasked.
  */
 export type RuleInput =
   | 'container'
@@ -83,7 +83,7 @@ export interface FindingRule {
   readonly id: RuleId;
   /** Where one of these is missing, the rule counts as not checked. */
   readonly needs: readonly RuleInput[];
-  /** What it also reads, to name a cause or a repair. */
+  /** Further inputs that the rule reads, to name a cause or a repair. */
   readonly uses?: readonly RuleInput[];
   /** What is wrong, for docs/findings.md. Keep it short: the extension carries it, but shows each match's own words. */
   readonly summary: string;
@@ -105,7 +105,7 @@ export const evidenceLine = (node: NodeSnapshot, message: string): EvidenceLine 
   words: maskSecrets(message),
 });
 
-/** What we saw or worked out ourselves. It must not read like a server's reply. */
+/** An evidence line for something that we saw or worked out ourselves. It must not read like a server's reply. */
 export const observationLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
   node: node.name,
   words: `(${maskSecrets(message)})`,
@@ -117,7 +117,10 @@ export const formatMasterLinkFields = ({ masterHost, masterPort, link }: Replica
 
 export const idsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => nodes.map((n) => n.id);
 
-/** What reconnects nodes that are cut off. A running container cannot join the network of another one. */
+/**
+ * A repair or advice that reconnects nodes that are cut off. A running container cannot join the network of another
+ * one.
+ */
 export const reconnectRemedy = (nodes: readonly NodeSnapshot[], network: string): RepairOrAdvice =>
   nodes.some(({ container }) => container?.sharedNetwork)
     ? text('Stop all nodes, then use {0}.', userAction('startAll'))
@@ -157,7 +160,7 @@ export const unreachableServerAdvice = (names: string): Text =>
 export const oncePerSnapshot: <T>(compute: (s: TopologySnapshot) => T) => (s: TopologySnapshot) => T =
   memoizeByObject;
 
-/** What a match for several nodes is about, in place of all their ids, which would be too long to type. */
+/** The `about` of a match for several nodes, in place of all their ids, which would be too long to type. */
 export const SEVERAL_NODES = 'nodes';
 
 const withParts = <F extends Finding>(findings: readonly F[]): F[] =>
@@ -206,7 +209,7 @@ export function findCurrentFinding<F extends Finding>(findings: readonly F[], id
 export interface CheckGap {
   /** `findings`: an exercise hides all of them. */
   readonly input: RuleInput | 'findings';
-  /** What, and why. */
+  /** Says what could not be checked, and why. */
   readonly reason: Text;
   /** Node ids. */
   readonly nodes: readonly string[];

@@ -20,7 +20,7 @@ export const aclRefusalLine = (
     `ACL LOG: reason ${reason}, object ${object}, ${user ? `username ${user}, ` : ''}count ${count}, addr=${host}`,
   );
 
-/** What a node has lately refused, whomever that concerns. */
+/** Evidence of all that a node has lately refused, to any client. */
 export const recentRefusalLines = (node: NodeSnapshot): EvidenceLine[] => [
   ...recentAclRefusals(node)
     .slice(0, 2)

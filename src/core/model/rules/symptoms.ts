@@ -23,7 +23,7 @@ export const SYMPTOMS_OF_MISSING_SENTINELS: Symptoms = {
   rules: ['no-quorum', 'quorum-too-large', 'sentinels-apart'],
 };
 
-/** What follows when a replica does not keep up with its master. */
+/** The symptoms of a replica that does not keep up with its master. */
 export function symptomsOfLostReplica(replica: NodeSnapshot, snapshot: TopologySnapshot): Symptoms[] {
   const master = masterOf(replica, snapshot);
   return [
@@ -38,7 +38,7 @@ export const replicasOfMasters = (
 ): NodeSnapshot[] =>
   snapshot.nodes.filter((node) => masters.some((master) => masterOf(node, snapshot) === master));
 
-/** What follows when these nodes do not respond. */
+/** The symptoms of nodes that do not respond. */
 export function symptomsOfAbsence(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Symptoms[] {
   const replicas = replicasOfMasters(nodes, snapshot);
   const hasReplicas = snapshot.shape !== 'cluster' && nodes.some((node) => node.intended !== 'sentinel');
@@ -50,7 +50,7 @@ export function symptomsOfAbsence(nodes: readonly NodeSnapshot[], snapshot: Topo
   ];
 }
 
-/** What follows when these nodes turn the other nodes away. */
+/** The symptoms of nodes that refuse the other nodes. */
 export function symptomsOfRefusal(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Symptoms[] {
   const replicas = replicasOfMasters(nodes, snapshot);
   const hasMaster = replicas.length > 0 || nodes.some((node) => observedRole(node) === 'master');
@@ -66,7 +66,7 @@ export const symptomsOfExit = (nodes: readonly NodeSnapshot[]): Symptoms[] => [
   { rules: ['exited', 'restarting'], on: idsOf(nodes) },
 ];
 
-/** What follows when cluster nodes that respond cannot reach each other. */
+/** The symptoms of cluster nodes that respond, but cannot reach each other. */
 export const SYMPTOMS_OF_DISCONNECTED_CLUSTER: readonly Symptoms[] = [
   {
     rules: [
@@ -82,7 +82,7 @@ export const SYMPTOMS_OF_DISCONNECTED_CLUSTER: readonly Symptoms[] = [
   },
 ];
 
-/** What follows when a setting keeps cluster nodes apart. */
+/** The symptoms of a setting that keeps cluster nodes apart. */
 export const SYMPTOMS_OF_UNJOINED_CLUSTER: Symptoms = {
   rules: [
     'not-in-cluster',

@@ -15,7 +15,7 @@ export function keySlot(key: string): number {
   return keySlotOfBytes(new TextEncoder().encode(key));
 }
 
-/** The same for a key that may not be text. A string has one character for each byte here. */
+/** Like {@link keySlot}, for a key that may not be text. A string has one character for each byte here. */
 export function keySlotOfBytes(key: Uint8Array | string): number {
   const open = indexOf(key, '{', 0);
   const close = open < 0 ? -1 : indexOf(key, '}', open + 1);

@@ -34,8 +34,8 @@ export function getOrCreate<K, V>(cache: Cache<K, V>, key: K, create: (key: K) =
 }
 
 /**
- * Works out a result once for each object, and keeps it as long as that exists. A cluster view stays the same object while
- * its content is unchanged (`following` in core/monitor/polling.ts), so its results last across rounds of polling.
+ * Computes a result once for each object, and keeps it as long as the object exists. A cluster view stays the same
+ * object while its content is unchanged (see core/monitor/polling.ts), so its results last across rounds of polling.
  */
 export function memoizeByObject<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const cache = new WeakMap<K, V>();

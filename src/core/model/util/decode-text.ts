@@ -1,7 +1,9 @@
 import { Failure } from '../failure';
 import { text } from '../text';
 
-/** What a file's byte order mark names, if that is UTF-16. Windows PowerShell and Notepad write it so. */
+/**
+ * The encoding that a file's byte order mark names, if that is UTF-16. Windows PowerShell and Notepad write such files.
+ */
 export function bomEncodingOf([first, second]: Uint8Array): 'utf16le' | 'utf16be' | undefined {
   if (first === 0xff && second === 0xfe) return 'utf16le';
   return first === 0xfe && second === 0xff ? 'utf16be' : undefined;

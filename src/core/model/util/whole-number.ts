@@ -1,6 +1,6 @@
 /**
- * The whole number within limits that is nearest to a setting. The editor underlines a wrong value in settings.json, but
- * hands it out anyway.
+ * The whole number within limits that is nearest to a setting. The editor underlines a wrong value in settings.json,
+ * but hands it out anyway.
  * @param defaultValue for a value that is no number at all
  */
 export function clampToInteger(value: unknown, defaultValue: number, min: number, max: number): number {

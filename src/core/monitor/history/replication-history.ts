@@ -100,7 +100,10 @@ export function secondsSinceContact(node: NodeSnapshot, snapshot: TopologySnapsh
   return seconds < 0 ? Number.NaN : seconds;
 }
 
-/** The sample that a node's last answer adds to its history. @param previousMark the master's mark from the previous round */
+/**
+ * The sample that a node's last answer adds to its history.
+ * @param previousMark the master's mark from the previous round
+ */
 export function historySampleOf(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,

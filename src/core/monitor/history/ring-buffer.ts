@@ -47,7 +47,8 @@ export class RingBuffer implements Iterable<SeriesPoint> {
   }
 
   /**
-   * Calls `see` for each point after a given time, oldest first, without allocating objects. @param after ms since 1970
+   * Calls `visitor` for each point after a given time, oldest first, without allocating objects.
+   * @param after ms since 1970
    */
   forEachAfter(after: number, visitor: (at: number, value: number) => void): void {
     this.#times.forEach((at, i) => {

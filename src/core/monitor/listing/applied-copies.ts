@@ -9,7 +9,7 @@ type AppliedRecordsById = ReadonlyMap<string, AppliedRecord>;
 
 /** Finds the changed specs whose records a prune has deleted, from the copies in the nodes' volumes. */
 export class AppliedCopies {
-  /** By topology id, what was found. A copy changes only together with a new record, so it is read once. */
+  /** The copy that was found, by topology id. A copy changes only together with a new record, so it is read once. */
   readonly #copies = new Map<string, AppliedRecord | undefined>();
 
   constructor(private readonly log: Log) {}

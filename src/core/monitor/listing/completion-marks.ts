@@ -83,7 +83,7 @@ export class CompletionMarks {
     );
   }
 
-  /** Whether its marker has not been read, and is not one that this window is about to write. */
+  /** Whether a node's marker has not been read, and is not one that this window is about to write. */
   #needsMarkCheck({ labels, facts }: LabeledNode): boolean {
     if (this.creating.has(labels.topology)) return false;
     if (labels.addition === undefined) return !this.complete.has(labels.topology);
@@ -95,9 +95,9 @@ const labeledNodes = (rows: readonly ContainerRow[]): LabeledNode[] =>
   rows.flatMap(({ labels, facts }) => (labels ? [{ labels, facts }] : []));
 
 /**
- * The bytes of a node's mark, or undefined if its volume does not show that its creation was finished. If the first node is
- * gone with the mark, it counts that the next one was connected to the others: only a seed comes after that, and then every
- * node has the mark.
+ * The size of a node's mark in bytes, or undefined if its volume does not show that its creation was finished. If the
+ * first node is gone with the mark, the creation counts as finished if the next node was connected to the others: only
+ * seeding comes after that, and then every node has the mark.
  */
 async function readMarkSize(
   engine: Engine,

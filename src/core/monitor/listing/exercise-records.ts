@@ -63,7 +63,7 @@ export function packExerciseNote(note: ExerciseNote): string {
   });
 }
 
-/** By the id of each topology that has any of these volumes. */
+/** The stored exercise of each topology that has any of these volumes, with the topology's id. */
 export const exercisesIn = (volumes: readonly VolumeRow[]): [string, StoredExercise][] =>
   [...Map.groupBy(volumes, ({ labels }) => labels[LABEL.topology] ?? '')].map(([id, topologyVolumes]) => [
     id,

@@ -17,7 +17,7 @@ const NO_CONTAINERS_GRACE_MS = 3000;
 /** A volume that is removed with its container is gone within this time, ms. */
 const VOLUME_REMOVAL_DELAY_MS = 1000;
 
-/** A newer network may belong to a topology whose containers are about to be created. ms */
+/** A network newer than this may belong to a topology whose containers are about to be created, ms. */
 const NEW_NETWORK_GRACE_MS = 60_000;
 
 type ContainerRows = readonly ContainerRow[];
@@ -48,8 +48,8 @@ export class KnownResources {
   }
 
   /**
-   * What was removed from topologies. If anything seems to be, the networks and volumes are read again: they may be
-   * about to follow their containers, or be newer than the last full listing.
+   * Finds the parts that were removed from topologies. If any seem to be, the networks and volumes are read again: they
+   * may be about to follow their containers, or be newer than the last full listing.
    */
   async findMissingResources(engine: Engine, rows: ContainerRows): Promise<Map<string, MissingResources>> {
     const allMachinesRespond =
@@ -98,7 +98,7 @@ export class KnownResources {
   }
 }
 
-/** What topologies have on an engine besides containers. */
+/** The networks and volumes that topologies have on an engine. */
 export interface TopologyResources {
   readonly networks: readonly NetworkRow[];
   readonly volumes: readonly VolumeRow[];
@@ -110,7 +110,7 @@ export async function listTopologyResources(engine: Engine): Promise<TopologyRes
   return { networks, volumes };
 }
 
-/** What was removed from a topology, with the volumes that its missing nodes have left. */
+/** The parts that were removed from a topology, with the volumes that its missing nodes have left. */
 export interface MissingResources extends Omit<MissingParts, 'nodes'> {
   readonly volumes: readonly NodeVolume[];
 }

@@ -6,7 +6,7 @@ import {
 import { isWithinPath, type LeftoverContainer, type NodeEvidence } from '../../model/observed/evidence';
 import type { NodeSnapshot } from '../../model/snapshot';
 
-/** What an interrupted recreation of a node's container has left; undefined if nothing. */
+/** The container that an interrupted recreation of a node's container has left; undefined if there is none. */
 export function findLeftoverContainer(
   { container, intended }: NodeSnapshot,
   evidence: NodeEvidence,

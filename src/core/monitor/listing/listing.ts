@@ -283,7 +283,7 @@ export class TopologyLister {
     if (viewers.hasAny && (hasAbsentMachine || temporary.size > 0)) this.schedule(RECHECK_INTERVAL_MS);
   }
 
-  /** @returns those of topologies */
+  /** @returns the volumes that belong to topologies */
   async #readVolumes(engine: Engine): Promise<VolumeRow[]> {
     this.#areVolumesDue = false;
     const allVolumes = await listAllVolumes(engine).catch((error: unknown) => {

@@ -36,7 +36,7 @@ interface ListingContext {
   readonly now: number;
   /** Topologies that still have networks or volumes. Without containers, that is all that is left of them. */
   readonly resourceLabels: readonly TopologyLabels[];
-  /** What was removed from topologies, by id. */
+  /** The parts that were removed from topologies, by id. */
   readonly missingResources?: ReadonlyMap<string, MissingResources>;
   /** The specs of topologies that were changed since their creation, by id. */
   readonly applied?: ReadonlyMap<string, AppliedRecord>;
@@ -144,7 +144,7 @@ function createdCount(members: readonly LabeledRow[]): number {
   return [...countByAddition.values()].reduce((sum, nodes) => sum + nodes, 0);
 }
 
-/** What remains if all containers were removed, or if a window crashed before creating the first. */
+/** The topology that is left if all its containers were removed, or if a window crashed before creating the first. */
 function topologyWithoutContainers(
   { topology, name, file }: TopologyLabels,
   context: ListingContext,

@@ -28,7 +28,7 @@ export class WorkInProgress {
   constructor(private readonly log: Log) {}
 
   /**
-   * Takes note of what is unfinished, and reads the leases if there is any.
+   * Records the unfinished work, and reads the leases if there is any.
    * @param nodes the labels of the nodes that are not known to be complete, and the records of changes
    * @returns whether work on some of these nodes has ended since the last call
    * @throws Failure
@@ -63,7 +63,7 @@ export class WorkInProgress {
     return creator === undefined || this.#leases.stateOf(creator) === 'gone';
   }
 
-  /** Adds what restores and temporary changes have left unfinished on a topology. */
+  /** Adds a topology's unfinished restores and temporary changes to its snapshot. */
   withUnfinishedWork(topology: TopologySnapshot): TopologySnapshot {
     const notes = this.#notesOn(topology);
     const abandonedNotes = notes.filter(({ creator }) => this.hasEnded(creator));
@@ -118,8 +118,8 @@ export class WorkInProgress {
   }
 
   /**
-   * Finds out which work on a topology has ended, also of the work that nothing listed depends on.
-   * @returns a test for the name of its lease
+   * Finds out which work on a topology has ended, including work that nothing listed depends on.
+   * @returns a function that tells whether the work with a given lease name has ended
    * @throws Failure
    */
   async readWorkEndedCheck(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
@@ -160,7 +160,7 @@ const isChangedNodeRunning = (change: ChangedNode, { nodes }: TopologySnapshot):
 const hasLockout = ({ changes }: ChangeNote): boolean => changes.some(({ kind }) => kind === 'lockout');
 
 /**
- * Waiting for a sign of life takes seconds, which a command is spared if the process is known to exist. Only a lockout
- * is too harmful to leave with a process that may have just been suspended.
+ * Whether a note's lease has to be watched for a sign of life. That takes seconds, so it is skipped if the process is
+ * known to exist. Only a lockout is too harmful to leave with a process that may have just been suspended.
  */
 const mustBeWatched = (note: ChangeNote): boolean => !isCreatorAlive(note) || hasLockout(note);

@@ -12,7 +12,7 @@ interface ExpectedServer {
   /** Undefined if we have not reached it in any way. */
   readonly runId: string | undefined;
   readonly tls: TlsIdentity | undefined;
-  /** CLIENT LIST, over a connection that is known to lead to it. */
+  /** Runs CLIENT LIST over a connection that is known to lead to this server. */
   readonly listClients: () => Promise<string>;
 }
 
@@ -65,7 +65,7 @@ async function checkIdentity(
   return isExpected ? { outcome: 'reached' } : { outcome: 'other', cause: 'another run id' };
 }
 
-/** The reply to `INFO server`, or what kept it from coming. */
+/** The reply to `INFO server`, or the reason why none came. */
 function readServerInfo(stream: Duplex): Promise<string | ConnectionOutcome> {
   return new Promise((resolve) => {
     let reply = '';

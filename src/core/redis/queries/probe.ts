@@ -6,11 +6,11 @@ import { ConnectionLost, NoReply, ServerError } from '../reply';
 import { isTlsTrustError, startTls } from '../tls';
 
 /**
- * What is behind a port.
+ * The result of probing a port.
  * - `closed`: nothing is listening (yet).
  * - `silent`: no reply in time.
  * - `hungUp`: the connection was accepted and closed without a reply. The engine's proxy does this until a server is
- *   listening, and so do TLS servers.
+ * listening, and so do TLS servers.
  * - `sealed`: it requires TLS, and we cannot connect.
  * - `other`: it does not speak the Redis protocol.
  */

@@ -13,7 +13,7 @@ import { NodeConnection } from '../connection';
 import type { ServerTarget } from '../dial';
 import { ServerError } from '../reply';
 
-// What a server would let clients and other nodes do, found out without changing anything.
+// These queries find out what a server would let clients and other nodes do, without changing anything.
 
 /** Never leaves this process, so a fingerprint is of no use for guessing a password. */
 const FINGERPRINT_KEY = randomBytes(32);
@@ -67,7 +67,7 @@ const ACL_CATEGORIES_INDEX = 6;
 
 /**
  * The commands that restricted users may not run. Undefined if the server does not say.
- * @param version the server's
+ * @param version the server's version
  * @throws NoRoute, NoReply
  */
 export async function queryDeniedCommands(

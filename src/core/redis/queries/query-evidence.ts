@@ -20,7 +20,7 @@ import type { NodeConnection } from '../connection';
 import { ServerError } from '../reply';
 import { passwordFingerprint, queryDeniedCommands, readServerAccess } from './query-access';
 
-// What a server has recorded about those who connect to it.
+// These queries read what a server has recorded about the clients that connect to it.
 
 const ACL_LOG_COMMAND = ['ACL', 'LOG', '20'];
 
@@ -91,7 +91,7 @@ type AccessEvidence = Pick<
   'access' | 'deniedCommands' | 'sentinelUsers' | 'aclLog' | 'errors' | 'isCertificateForServersOnly'
 >;
 
-/** @param replies those to ACL LIST and ACL LOG */
+/** @param replies the replies to ACL LIST and ACL LOG */
 async function queryAccessEvidence(
   connection: NodeConnection,
   kind: 'data' | 'sentinel',

@@ -20,7 +20,7 @@ type KnownKind = Exclude<ServerKind, { kind: 'unknown' }>;
 
 const meters = new WeakMap<NodeConnection, UsageMeter>();
 
-/** A restarted server gets a new one, because its counters start again. */
+/** The usage meter of a connection. A restarted server gets a new one, because its counters start again. */
 function meterOf(connection: NodeConnection, runId: string): UsageMeter {
   const existing = meters.get(connection);
   const meter = existing?.runId === runId ? existing : new UsageMeter(runId);
@@ -145,7 +145,7 @@ function sentinelFacts(
 ) {
   const isRefusal = (reply: unknown): reply is ServerError =>
     reply instanceof ServerError && reply.code === 'NOPERM';
-  // Without these lists, it would seem to know nobody.
+  // Without these lists, the sentinel would seem to know no other nodes.
   const refusal = masterReplies.find(
     (reply, i) => isRefusal(reply) && MASTER_SUBCOMMANDS[i % MASTER_SUBCOMMANDS.length] !== 'CKQUORUM',
   );

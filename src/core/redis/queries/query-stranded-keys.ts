@@ -90,7 +90,10 @@ async function statsAddUp(connection: NodeConnection): Promise<boolean> {
   return Array.isArray(stats) && keysInStats(stats) === totalKeysIn(keyspace);
 }
 
-/** The same without CLUSTER SLOT-STATS. That takes several pipelines, so it is true only if no key changes meanwhile. */
+/**
+ * Like {@link statsAddUp}, without CLUSTER SLOT-STATS. That takes several pipelines, so it is true only if no key
+ * changes meanwhile.
+ */
 async function countsAddUp(connection: NodeConnection): Promise<boolean> {
   const readTotals = async () => {
     const [nodes, keyspace, persistence] = await connection.runAll([
@@ -114,7 +117,7 @@ async function countForeignSlots(
   const hasJobs = version?.product === 'valkey' && isVersionAtLeast(version, 9, 0);
   let slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
   let stranded: SlotKeys[] | undefined;
-  // Keys of a slot that is moving are there only between two looks, or are explained by one of them.
+  // The keys of a moving slot are stranded only between two checks, or one of the checks explains them.
   for (let round = 0; ; round++) {
     const [nodes, jobs] = await connection.runAll([
       CLUSTER_NODES,

@@ -63,7 +63,7 @@ const cd: CommandHandler = (call) => {
   const folder = run.resolvePath(state, target);
   const kind = run.kindOf(state, folder);
   if (kind === 'absent' || kind === 'text') throw wouldFailError(call.span);
-  // Like a command that writes a file, it is taken to succeed unless the files say otherwise.
+  // Like a command that writes a file, `cd` is assumed to succeed unless the files say otherwise.
   return { ok: { ...state, folder } };
 };
 

@@ -9,7 +9,7 @@ import type { SimpleCommand } from './syntax';
 
 const not = (result: MaybeBoolean): MaybeBoolean => (result === undefined ? undefined : !result);
 
-/** Knows plain text with a `*` at either end. */
+/** Whether a value matches a shell pattern. Supports plain text with a `*` at either end. */
 export function matchesPattern(value: TracedText, pattern: readonly ExpandedPiece[]): MaybeBoolean {
   const atoms = pattern.flatMap(({ chars, kind }) =>
     chars.flatMap(({ char }) =>

@@ -129,7 +129,7 @@ const evaluateSubshell = (
   run: ShellRun,
 ): CommandOutcome => evaluateInChildProcess(body, state, { ...childContext(context), isLast: true }, run);
 
-/** Its commands run at the same time, so none may write a file that another one uses. */
+/** The commands of a pipeline run at the same time, so none may write a file that another one uses. */
 function evaluatePipeline(
   commands: readonly ShellCommand[],
   start: ShellState,
@@ -177,7 +177,10 @@ function evaluatePipeline(
 
 const spanIn = (command: ShellCommand) => (command.kind === 'simple' ? command.span : undefined);
 
-/** One round of a loop. @returns the outcome with which the next round begins */
+/**
+ * One iteration of a loop.
+ * @returns the outcome with which the next iteration begins
+ */
 function evaluateIteration(
   body: ShellCommand,
   state: ShellState | undefined,
@@ -195,7 +198,10 @@ function evaluateIteration(
   return run.merge.outcomes(outcome, continueExit.outcome);
 }
 
-/** Repeats a round until it leads to nothing new. The first is kept apart, since variables are often empty before it. */
+/**
+ * Repeats an iteration until it leads to nothing new. The first is kept apart, since variables are often empty before
+ * it.
+ */
 function iterateToFixpoint(
   start: ShellState,
   run: ShellRun,
@@ -218,7 +224,7 @@ function evaluateWhile(
   let mayFail = false;
   iterateToFixpoint(start, run, (state) => {
     const conditionOutcome = evaluate(condition, state, { ...asCondition(context), loop: undefined }, run);
-    // The status of a loop is that of its last round.
+    // The status of a loop is that of its last iteration.
     run.leave(breakExit, {
       ok: conditionOutcome.failed,
       failed: mayFail ? conditionOutcome.failed : undefined,

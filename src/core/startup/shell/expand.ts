@@ -31,7 +31,7 @@ export interface ExpandedPiece {
 
 /** Expands the words of one command. Expansions can assign and run commands, so its state moves on. */
 export class Expander {
-  /** Of the last command substitution, which is the status of a command that only assigns. */
+  /** Whether the last command substitution succeeds. That is the status of a command that only assigns. */
   lastSubstitutionSucceeds: MaybeBoolean = true;
 
   constructor(
@@ -95,7 +95,7 @@ export class Expander {
     }
     if (value && hasUnknownChars(value) && textOf(value.filter(({ isUnknown }) => !isUnknown)) === '') {
       if (operator.endsWith('?')) return toPieces(value);
-      // It may be empty, and so either way may be taken.
+      // The value may be empty, so the operand may or may not be used.
       const operandValue = this.#expandOperandWithoutEffects(part);
       const chars =
         isSingleValue(value) && isSingleValue(operandValue) && !operator.endsWith('+')

@@ -114,7 +114,10 @@ const CLI_FLAGS = /^(?:-[ce]|--(?:raw|no-raw|csv|tls|insecure|no-auth-warning))$
 const READ_ONLY_CLI_COMMANDS =
   /^(?:ping|info|role|dbsize|config get|cluster (?:info|nodes|myid|slots)|sentinel (?:get-(?:master|primary)-addr-by-name|masters?)|--cluster (?:check|info))(?: |$)/i;
 
-/** redis-cli may ask, or create a cluster. Whatever else it does would be missing from a server's settings. */
+/**
+ * redis-cli may query a server, or create a cluster. The effect of any other command would be missing from a server's
+ * settings.
+ */
 function evaluateRedisCli(words: readonly Word[], call: CommandCall): CommandOutcome {
   const { args, context, run, span } = call;
   let index = 0;
@@ -210,7 +213,7 @@ const WRAPPERS = new Map<string, CommandHandler>([
   ['env', env],
 ]);
 
-/** @param extraFlags what the image appends to the shell's own arguments */
+/** @param extraFlags the text that the image appends to the shell's own arguments */
 function evaluateShell(
   dialect: ShellDialect,
   args: readonly Word[],

@@ -7,7 +7,7 @@ import type { ShellDialect } from './syntax';
 export interface ShellOptions {
   readonly state: ShellState;
   readonly rest: readonly Word[];
-  /** Whether `--` has ended them. */
+  /** Whether `--` has ended the options. */
   readonly hasDoubleDash: boolean;
   /** `-c`. */
   readonly hasCommand: boolean;
@@ -62,8 +62,8 @@ export interface ProgramOptions {
 
 /**
  * The short options of a program. They must precede its operands, since only some programs look for them later.
- * @param flagLetters the letters of those without a value
- * @returns undefined if there is another one
+ * @param flagLetters the letters of the options without a value
+ * @returns undefined if there is another option
  */
 export function parseProgramOptions(
   words: readonly Word[],

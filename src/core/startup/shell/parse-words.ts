@@ -46,7 +46,7 @@ export abstract class WordParser {
     return result;
   }
 
-  /** @param pattern a sticky one, which must not backtrack */
+  /** @param pattern a sticky regular expression, which must not backtrack */
   protected peek(pattern: RegExp): string | undefined {
     pattern.lastIndex = this.position;
     return pattern.exec(this.code)?.[0];

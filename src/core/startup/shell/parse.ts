@@ -278,7 +278,7 @@ class ScriptParser extends WordParser {
     return { kind: 'simple', assignments, words, redirections, span: spanOf(this.chars.slice(from, end)) };
   }
 
-  /** @returns whether there was one */
+  /** @returns whether there was a redirection */
   #parseRedirection(redirections: ShellRedirection[]): boolean {
     this.#skipBlanks();
     const { span } = this;

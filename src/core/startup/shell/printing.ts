@@ -1,4 +1,4 @@
-/** What echo, printf and envsubst print. */
+/** The output of echo, printf and envsubst. */
 import { type FileContent, TracedLine, toFileContent } from '../content';
 import {
   substituteVariable,
@@ -60,7 +60,10 @@ export const printf: CommandHandler = (call) => {
   return outcomeWithOutput(call, printed ?? unknownText(format.chars), true);
 };
 
-/** Knows `%s`, `%%`, and `%d` for a plain number. The format is used again as long as there are values. */
+/**
+ * Applies a printf format. Supports `%s`, `%%`, and `%d` for a plain number. The format is used again as long as there
+ * are values.
+ */
 function applyFormat(
   format: Word,
   values: readonly Word[],

@@ -1,4 +1,4 @@
-/** The programs whose effects are known, each with the options that are. */
+/** The programs whose effects are known, each with the options that are supported. */
 import { containerBaseName, type FileState, resolveContainerPath } from '../container';
 import { appendContent, contentChars, contentLength, type FileContent, toFileContent } from '../content';
 import { type TracedText, untraced, type Word } from '../traced';
@@ -144,7 +144,7 @@ const silentProgram =
 /** A program that changes no file with any option, and tells something about the container or its network. */
 const printsOneValue: CommandHandler = (call) => outcomeWithOutput(call, unknownValueLine(), undefined);
 
-/** The same, but what it prints may be anything. */
+/** Like {@link printsOneValue}, but its output may be anything. */
 const printsAnything: CommandHandler = (call) => outcomeWithOutput(call, unknownText(), undefined);
 
 const restrictArgs =
@@ -156,7 +156,7 @@ const restrictArgs =
 
 /**
  * A program that changes no file, and prints a part of its input. A part of one value is one value.
- * @param operandCount how many it has if it reads its standard input
+ * @param operandCount how many operands it has if it reads its standard input
  */
 const filterProgram =
   (flagLetters: string, valueLetters: string, operandCount: number): CommandHandler =>
@@ -171,7 +171,7 @@ const filterProgram =
     return outcomeWithOutput(call, isPart ? unknownValueLine() : unknownText(), undefined);
   };
 
-/** Any other program of awk may write files. */
+/** An awk program that prints one field. Any other awk program may write files. */
 const AWK_PRINT_FIELD_PATTERN = /^(?:\/[\w .:^]*\/|NR==\d+|END)?\{print\$(?:\d+|NF)(?:;exit)?;?\}$/;
 
 const awk = restrictArgs(

@@ -1,4 +1,7 @@
-/** What all commands of one start share: the container's files, the budget, and the programs that were launched. */
+/**
+ * The state that all commands of one start share: the container's files, the budget, and the programs that were
+ * launched.
+ */
 
 import { text } from '../../model/text';
 import {
@@ -25,9 +28,9 @@ import type { ShellCommand, ShellDialect } from './syntax';
 export interface ProgramLaunch {
   /** The program, and its arguments. */
   readonly words: readonly Word[];
-  /** What it gets on its standard input, if anything. */
+  /** The text on its standard input, if any. */
   readonly input: string | undefined;
-  /** Whether a command that waits or asks has run before it. */
+  /** Whether a command that waits or queries a server has run before it. */
   readonly isAfterWait: boolean;
 }
 
@@ -47,10 +50,12 @@ export interface ExitCollector {
   outcome: CommandOutcome;
 }
 
-/** Where a command stands. Unlike a {@link ShellState}, this does not depend on the way by which the script got there. */
+/**
+ * Where a command stands. Unlike a {@link ShellState}, this does not depend on the way by which the script got there.
+ */
 export interface ShellContext {
   readonly dialect: ShellDialect;
-  /** Undefined unless it is given to this very command. */
+  /** The standard input; undefined unless it is given to this very command. */
   readonly input?: FileContent;
   /** A path or a pipe; undefined for the container's log, and for /dev/null. */
   readonly output?: string;
@@ -64,7 +69,7 @@ export interface ShellContext {
   /** Whether a shell stays between the present process and the stop signal. */
   readonly isBehindShell: MaybeBoolean;
   readonly isInPipeline: boolean;
-  /** Whether it has come through the entry point of the image. */
+  /** Whether the command was started through the entry point of the image. */
   readonly isViaEntryPoint: boolean;
   readonly depth: number;
   readonly exit: ExitCollector;
@@ -91,10 +96,10 @@ export type Evaluate = (
   run: ShellRun,
 ) => CommandOutcome;
 
-/** The engine or a shell gives these a value if nobody else does. */
+/** The engine or a shell gives these variables a value if nobody else does. */
 const PRESET_VARIABLES = /^(?:HOSTNAME|HOME|PATH|TERM|SHELL|HOSTTYPE|OSTYPE|MACHTYPE)$/;
 
-/** Some shell keeps these up to date itself, or changes its behavior by them. */
+/** Some shell keeps these variables up to date itself, or changes its behavior by them. */
 const SPECIAL_VARIABLES =
   /^(?:_|BASH\w*|CDPATH|DIRSTACK|EPOCH\w+|E?UID|FUNCNAME|GLOBIGNORE|GROUPS|HISTCMD|IFS|LINENO|(?:OLD)?PWD|OPT(?:IND|ERR)|PIPESTATUS|POSIXLY_CORRECT|PPID|PS\d|S?RANDOM|SECONDS|SHELLOPTS|SHLVL)$/;
 
@@ -178,9 +183,9 @@ export class ShellRun {
   }
 
   /**
-   * Changes a file. That is taken to succeed unless the mounts or a missing folder say otherwise.
+   * Changes a file. That is assumed to succeed unless the mounts or a missing folder say otherwise.
    * @param mode `replace` if the file is removed or renamed over, which fails for one that is mounted alone
-   * @throws Unknown
+   * @throws UnknownStart
    */
   writeFile(
     { state, context, span }: CommandCall,

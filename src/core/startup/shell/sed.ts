@@ -15,7 +15,7 @@ interface SedPattern {
 }
 
 interface SedEdit {
-  /** Undefined if it is a regular expression beyond that. */
+  /** Undefined if the regular expression is more complex than a {@link SedPattern}. */
   readonly pattern: SedPattern | undefined;
   /** Undefined if the line is deleted. */
   readonly replacement: TracedText | undefined;

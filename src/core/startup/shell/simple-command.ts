@@ -24,7 +24,7 @@ import {
   type SimpleCommand,
 } from './syntax';
 
-/** Writing to these changes nothing that a server reads. */
+/** Writing to these paths changes nothing that a server reads. */
 const DISCARD_PATHS = /^\/(?:dev\/null|proc\/1\/fd\/[12])$/;
 
 /** Opens the files of a command's redirections, which happens before the command runs. @throws Unknown */

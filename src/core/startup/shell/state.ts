@@ -1,6 +1,6 @@
 /**
- * What a script has done so far. Where a condition is unknown, both ways are followed, and then merged: what they
- * disagree on becomes unknown.
+ * The effects of a script so far. Where a condition is unknown, both branches are followed and then merged, and
+ * whatever they disagree on becomes unknown.
  */
 import type { Environment, FileState } from '../container';
 import type { FileContent } from '../content';
@@ -31,7 +31,7 @@ export interface ShellState {
   readonly mayHaveNounset: boolean;
   /** Whether `set -o pipefail` may be on. */
   readonly mayHavePipefail: boolean;
-  /** The files that it has changed, and the pipes that are open. */
+  /** The files that the script has changed, and the pipes that are open. */
   readonly files: ReadonlyMap<string, FileState>;
   readonly hasStartedServer: MaybeBoolean;
 }

@@ -37,7 +37,7 @@ export class AddressResolver {
     this.#hostAddresses = new Set(inferHostAddresses(servers, hostAddresses));
   }
 
-  /** The server that `from` refers to by an address, or undefined if it is unknown. */
+  /** The server that `reporter` refers to by an address, or undefined if it is unknown. */
   resolve(ip: string, port: number, reporter: ServerObservation): ServerObservation | undefined {
     if (!reporter.row) return this.#byDialedAddress.get(`${hostToDial(ip, reporter.address)}:${port}`);
     if (isLocalhost(ip))
@@ -65,7 +65,10 @@ export class AddressResolver {
   }
 }
 
-/** All addresses that are known to lead to the engine's host. @param interfaceAddresses those of its network interfaces */
+/**
+ * All addresses that are known to lead to the engine's host.
+ * @param interfaceAddresses the addresses of its network interfaces
+ */
 export function inferHostAddresses(
   servers: readonly ContainerObservation[],
   interfaceAddresses: readonly string[],
@@ -81,7 +84,8 @@ function hostAddressesUsedByReplicas(servers: readonly ContainerObservation[]): 
     if (replication?.role !== 'replica' || replication.link !== 'up' || !isIpAddress(replication.masterHost))
       return [];
     if (servers.some((s) => hasAddress(s, replication.masterHost))) return [];
-    // Its master may be on another machine, and another replica of that one may publish the same port here.
+    // The replica's master may be on another machine, and another replica of that master may publish the same port
+    // here.
     const isSource = (server: ContainerObservation): boolean =>
       replicationStateOf(server)?.replicationId === replication.replicationId &&
       (replicationStateOf(server)?.replicas ?? []).some(({ port }) => port === replica.port) &&
@@ -116,7 +120,9 @@ function hasHostname(server: ContainerObservation, name: string, reporter: Conta
   return hostnamesOf(server, reporter).includes(name);
 }
 
-/** The names that `from` may use for a server. The engine also resolves each with the network's name as its domain. */
+/**
+ * The names that `reporter` may use for a server. The engine also resolves each with the network's name as its domain.
+ */
 export function hostnamesOf(
   { row, aliases }: ContainerObservation,
   reporter: ContainerObservation,

@@ -21,7 +21,7 @@ interface SurveyedTopologyInfo
   readonly monitors?: readonly string[];
 }
 
-/** A member, with every `host:port` that stands for it and what the others say about it now. */
+/** A member, with every `host:port` that stands for it and the current report of its peers. */
 interface ReportedServer extends AddressObservation {
   readonly peerReport: PeerReport | undefined;
   readonly monitors: readonly string[];
@@ -121,8 +121,8 @@ function peerAddress(
 }
 
 /**
- * Sentinels and cluster nodes list every member. If they reach one that we do not, a named address that has never
- * answered is our broken way to it, and no further server.
+ * Sentinels and cluster nodes list every member. If they reach a member that we do not, then a seed that has never
+ * answered is our broken route to that member, and not a further server.
  */
 function findDeadSeeds(servers: readonly ReportedServer[]): ReportedServer[] {
   const areAllListed = servers.some(
@@ -195,7 +195,7 @@ function roleOf({ liveAnswer, lastAnswer: last, peerReport }: ReportedServer): N
   return (liveAnswer ? selfReportedRole : (peerReport?.role ?? selfReportedRole)) ?? 'replica';
 }
 
-/** That we cannot ask a server is held against it only if the others do not reach it either. */
+/** A server that we cannot query counts as unreachable only if its peers do not reach it either. */
 function effectiveAnswerOf(
   { answer, peerReport, lacksConsent }: ReportedServer,
   isAnyResponding: boolean,

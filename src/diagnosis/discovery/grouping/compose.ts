@@ -26,8 +26,9 @@ export const projectNetworksOf = (row: ContainerNetworking): string[] =>
   );
 
 /**
- * Whether a container of another Compose project was put beside a host on purpose: on a network of the host's project,
- * or on one that is named after such servers. A network for all projects, such as a reverse proxy's, shows nothing.
+ * Whether a container of another Compose project was put beside `projectMember` on purpose: on a network of that
+ * project, or on one that is named after Redis, Valkey or Sentinel. A network for all projects, such as a reverse
+ * proxy's, shows nothing.
  */
 export const joinsProjectOf = (outsider: ContainerNetworking, projectMember: ContainerNetworking): boolean =>
   composeProjectOf(outsider) !== undefined &&

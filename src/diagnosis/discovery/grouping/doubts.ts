@@ -7,8 +7,8 @@ import { hasReplicaName, isLoneClusterNode, nameStemOf } from './intent';
 import { type ContainerObservation, replicationStateOf } from './sighting';
 
 /**
- * Whether a group may be a fragment, and which containers may be the rest. Too little speaks for joining them, but a
- * verdict or a repair that ignored them could be wrong.
+ * Whether a group may be a fragment, and which containers may be the rest. The evidence is too weak to merge them, but
+ * a verdict or a repair that ignored them could be wrong.
  */
 export function doubtAbout(group: ServerGroup, groups: readonly ServerGroup[]): GroupingDoubt | undefined {
   if (hasFixedMembers(group)) return undefined;
@@ -123,7 +123,7 @@ function doubtAboutReplica(
   // But redis-a and redis-b have one purpose: a single letter only numbers them, as in redis-1 and redis-2.
   const purposeOf = (s: ContainerObservation): string =>
     nameStemOf(s).replace(/^(.|secondary|standby|leader|follower)$/, '');
-  // A master with replicas or sentinels of its own works either way, so the warning is left to the empty one.
+  // A master with replicas or sentinels of its own works either way, so only the empty server gets the warning.
   const likelyPartners = projectMasters.filter(
     (s) =>
       hasReplicaName(s) ||

@@ -32,23 +32,22 @@ import {
   type ServerObservation,
 } from './sighting';
 
-/** A peer that nodes mention, but to which no sighting leads. */
+/** A peer that nodes mention, but that matches no observation. */
 export interface MissingPeer extends Pick<PeerReference, 'ip' | 'port' | 'hostname' | 'id' | 'gone'> {
   readonly kind: 'data' | 'sentinel';
-  /** The node that mentions it. */
   readonly mentionedBy: ServerObservation;
 }
 
 /** Servers that belong together according to their references to each other. */
 export interface ServerGroup<S extends ServerObservation = ContainerObservation> {
-  /** Each server once, by the most direct way to it. */
+  /** Each server once, by its most direct route. */
   readonly members: readonly S[];
   readonly missing: readonly MissingPeer[];
   /** For each sentinel, the names under which it monitors this group's master. */
   readonly monitoredNames: ReadonlyMap<ServerObservation, readonly string[]>;
   /** For each member, every `ip:port` that others use for it. */
   readonly addresses: ReadonlyMap<ServerObservation, ReadonlySet<string>>;
-  /** The other ways to its members, each with the member that it leads to. */
+  /** The other observations of its members, each with the member that it leads to. */
   readonly duplicates: ReadonlyMap<S, S>;
 }
 
@@ -59,18 +58,19 @@ interface GroupDraft {
 }
 
 /**
- * Turns what answered on the ports of containers, or at addresses, into servers and topologies. Equal run ids are one
- * server. Servers are grouped by ids if they report them, and otherwise by addresses. A sentinel belongs to the group of
- * every master it monitors. A server that does not respond stays in its last group unless others mention it. One that has
- * not run since it was discovered belongs to a group only if other servers, its files, or its command say so. Servers
- * that were meant to be connected, but are not, form one group as well (intent.ts), as do those that the user put together.
+ * Turns the answers from container ports, or from addresses, into servers and topologies. Equal run ids are one server.
+ * Servers are grouped by ids if they report them, and otherwise by addresses. A sentinel belongs to the group of every
+ * master it monitors. A server that does not respond stays in its last group unless others mention it. A server that
+ * has not run since it was discovered belongs to a group only if other servers, its files, or its command say so.
+ * Servers that were meant to be connected, but are not, form one group as well (intended-peers.ts), as do those that
+ * the user grouped explicitly.
  * @param hostAddresses addresses of the engine's host, if known
  */
 export function groupServers<S extends ServerObservation>(
   observations: readonly S[],
   hostAddresses: readonly string[] = [],
 ): ServerGroup<S>[] {
-  // Every member is one of the sightings, or a copy of one.
+  // Every member is one of the observations, or a copy of one.
   return new ServerGrouper(withoutUnrelated(observations), hostAddresses).buildGroups() as ServerGroup<S>[];
 }
 
@@ -151,14 +151,17 @@ class ServerGrouper {
       }));
   }
 
-  /** @param masterKeys the keys of those that it monitors. A container with several serves several topologies */
+  /**
+   * @param masterKeys the keys of the masters that the server monitors. A container with several serves several
+   * topologies
+   */
   #joinExplicitGroup(server: ServerObservation, masterKeys: readonly string[]): void {
     if (server.explicitGroupKey === undefined) return;
     const keys = [keyOf(server), ...(server.row && masterKeys.length > 1 ? [] : masterKeys)];
     for (const key of keys) this.#sets.union(key, `together ${server.explicitGroupKey}`);
   }
 
-  /** A server that does not let us in, and that nobody mentions, belongs with a sentinel in its own container. */
+  /** A server that rejects our login, and that no other mentions, belongs with a sentinel in its own container. */
   #joinLockedInSameContainer({ row }: ContainerObservation, masterKeys: readonly string[]): void {
     const masterKey = onlyItem(masterKeys);
     if (masterKey === undefined) return;
@@ -213,7 +216,8 @@ class ServerGrouper {
     )
       return;
     this.#joinIfRelated(keyOf(server), keyOf(master));
-    // The command of a silent server is no news about another silent one: both also stay with their last group.
+    // The command of a silent server proves nothing new about another silent server, so both also stay with their last
+    // group.
     for (const member of [server, master])
       if (server.liveAnswer || master.liveAnswer || member.lastTopologyId === undefined)
         this.#peers.referenced.add(member);
@@ -349,7 +353,7 @@ class ServerGrouper {
     // A sentinel in TILT mode does not notice that its master has stopped.
     const isInTilt = reporter.liveAnswer?.kind === 'sentinel' && reporter.liveAnswer.tilt;
     if (reference.kind !== 'master' || (reference.connected && !isInTilt)) return undefined;
-    // What a sentinel still knows, maybe under another name, is not the master that it is missing.
+    // A server that the sentinel still knows, maybe under another name, is not the master that it is missing.
     const knownServers = (reporter.liveAnswer ? sentinelMentionsIn(reporter.liveAnswer) : [])
       .flatMap(({ data: dataNodes }) => dataNodes)
       .flatMap((peer) => this.#peers.find(peer, reporter) ?? []);
@@ -449,7 +453,7 @@ class ServerGrouper {
     }
   }
 
-  /** A data node does not list its sentinels, but they greet each other through it. */
+  /** A data node does not list its sentinels, but they publish their hello messages through it. */
   #addSentinelsFromHellos(drafts: Map<string, GroupDraft>, server: ServerObservation): void {
     for (const { ip, port, id = '' } of server.row ? [] : (server.sentinelHellos ?? []))
       this.#addSentinel(this.#draftFor(drafts, keyOf(server)), server, { kind: 'sentinel', id, ip, port });

@@ -23,7 +23,8 @@ interface IntendedMaster {
 /**
  * Finds the master that a replica or sentinel means by an address at which there is none. Undefined unless exactly one
  * of its neighbors fits, because a repair may connect the two.
- * @param knowsNoDataNode whether none of the data nodes that it knows is left, as when all of them were recreated
+ * @param knowsNoDataNode whether none of the data nodes that the reporter knows is left, as when all of them were
+ * recreated
  */
 export function findIntendedMaster(
   { ip, port, id }: PeerReference,
@@ -94,7 +95,7 @@ export function findMasterInOtherProject(
   const hasDataNodesInProject = servers.some(
     (candidate) => candidate.kind !== 'sentinel' && areInSameProject(candidate.row, reporter.row),
   );
-  // One that has been connected had the right address, unless the servers were recreated since.
+  // A sentinel that has been connected had the right address, unless the servers were recreated since.
   if (
     reporter.kind !== 'sentinel' ||
     hasDataNodesInProject ||
@@ -321,7 +322,7 @@ const hasMasterName = (server: ContainerObservation): boolean =>
 const serviceOrContainerNameOf = ({ row }: ContainerObservation): string =>
   composeServiceOf(row) ?? row.facts.name;
 
-/** A name without numbers and roles: `orders-redis-1` and `orders-replica-2` are of one family. */
+/** A name without numbers and roles: `orders-redis-1` and `orders-replica-2` have the same stem. */
 export const nameStemOf = (server: ContainerObservation): string =>
   serviceOrContainerNameOf(server)
     .toLowerCase()
@@ -362,7 +363,7 @@ function hasReplacedMaster(master: ContainerObservation, replica: ContainerObser
   const { keys, uptimeSeconds } = master.liveAnswer.server;
   const replication = replica.liveAnswer.replication;
   const linkDownSeconds = (replication.role === 'replica' && replication.linkDownSeconds) || 0;
-  // Both count whole seconds, and were not asked at the same moment.
+  // Both servers count whole seconds, and were not queried at the same moment.
   const isYounger =
     linkDownSeconds > 0 && uptimeSeconds !== undefined && uptimeSeconds <= linkDownSeconds + 2;
   return isYounger && keys > 0 && nameStemOf(master) === nameStemOf(replica);
@@ -397,7 +398,7 @@ export function areUnrelatedMasters(a: ContainerObservation, b: ContainerObserva
   );
 }
 
-/** An address at which no server was found, and who uses it. */
+/** An address at which no server was found, and the server that uses it. */
 export interface MissingPeerMention {
   readonly reference: PeerReference;
   readonly from: ServerObservation;

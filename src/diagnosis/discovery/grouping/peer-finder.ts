@@ -14,7 +14,7 @@ import {
 export const formatPeerAddress = ({ ip, port }: Pick<PeerReference, 'ip' | 'port'>): string =>
   `${ip}:${port}`;
 
-/** An announced address that we have tried, and that has never answered. */
+/** Whether this is an announced address that we have tried, and that has never answered. */
 const hasNeverAnswered = (observation: ServerObservation): boolean =>
   !observation.row && !observation.isSeed && observation.answer.kind !== 'pending' && !observation.lastAnswer;
 
@@ -145,7 +145,7 @@ export class PeerFinder {
     const replicas = this.#containerServers.filter(
       (s) => !this.referenced.has(s) && this.#isReplicaOf(s, master),
     );
-    // It may announce its published port.
+    // The replica may announce its published port.
     return replicas.find((s) => listensOn(s, port) || s.row.ports.some(({ outside }) => outside === port));
   }
 }

@@ -9,7 +9,7 @@ import {
 
 /**
  * Equal run ids are one server.
- * @returns for each sighting that is merely another way to a server, the sighting that stands for that server
+ * @returns for each observation that is merely another route to a server, the observation that stands for that server
  */
 export function findDuplicates(
   observations: readonly ServerObservation[],
@@ -83,7 +83,7 @@ function matchesPeerReport(
   known: readonly ServerObservation[],
 ): boolean {
   if (liveAnswer.kind === 'sentinel' && liveAnswer.myId === '') return expected.role === 'sentinel';
-  // A cluster node that does not tell its view does not tell its id either.
+  // A cluster node that refuses to report its view does not report its id either.
   if (expected.id && liveAnswer.refused !== 'CLUSTER') return observation.ids.includes(expected.id);
   if (liveAnswer.kind !== 'data') return false;
   const { replicationId, former } = liveAnswer.replication;

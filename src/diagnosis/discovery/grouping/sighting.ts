@@ -8,11 +8,11 @@ import type { ContainerAlias, MonitoredMaster } from '../../../core/startup/cont
 /** The answer of a node that is able to report on itself and others. */
 export type LiveAnswer = Extract<NodeAnswer, { kind: 'data' | 'sentinel' }>;
 
-/** A way to reach a server, and what answered there. Several may lead to the same server. */
+/** A route to a server, and the answer from there. Several may lead to the same server. */
 export type ServerObservation = ContainerObservation | AddressObservation;
 
 interface ObservationBase {
-  /** Unique among all sightings, and the same in every window. */
+  /** Unique among all observations, and the same in every window. */
   readonly id: string;
   readonly name: string;
   /** The port it listens on in its container's network, or the one that was dialed. */
@@ -24,11 +24,11 @@ interface ObservationBase {
   readonly ids: readonly string[];
   /** The topology it was last part of. */
   readonly lastTopologyId: string | undefined;
-  /** The same for all servers that the user said belong together. */
+  /** The same for all servers that the user has grouped explicitly. */
   readonly explicitGroupKey?: string | undefined;
   /** Created by this extension. Others may refer to it, but it already belongs to its own topology. */
   readonly isCreatedByUs?: boolean;
-  /** It has never let us in, so its kind is only a guess. */
+  /** The server has never accepted our login, so its kind is only a guess. */
   readonly isLocked?: boolean;
 }
 
@@ -71,9 +71,9 @@ export interface AddressObservation extends ObservationBase {
   readonly isSeed: boolean;
   /** Whether it leads to several servers, as that of a load balancer does. */
   readonly isShared?: boolean;
-  /** The sentinels that greet each other through this server. */
+  /** The sentinels that publish hello messages through this server. */
   readonly sentinelHellos?: readonly PeerReport[];
-  /** Whether there are passwords that it may not be sent. */
+  /** Whether there are passwords that the user has not allowed us to send to this address. */
   readonly lacksConsent?: boolean;
   readonly ownAddress?: ServerLocalAddress | undefined;
   readonly pod?: PodFacts;
@@ -99,7 +99,6 @@ export function kindOfAnswer(answer: LiveAnswer): ServerObservation['kind'] {
   return answer.cluster ? 'cluster' : 'data';
 }
 
-/** A data node's replication state. */
 export const replicationStateOf = (server: ServerObservation | undefined) =>
   server?.liveAnswer?.kind === 'data' ? server.liveAnswer.replication : undefined;
 

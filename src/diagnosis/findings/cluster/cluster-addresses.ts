@@ -44,12 +44,12 @@ export const driftedNodesIn = oncePerSnapshot((snapshot: TopologySnapshot): read
     const actualAddresses = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
       (ip): ip is string => ip !== undefined && ip !== '',
     );
-    // A node may announce its own address, as charts do. Any other is up to `misannounced`.
+    // A node may announce its own address, as Helm charts make it do. The rule `misannounced` covers any other address.
     const announcesOther = [config?.announceIp, config?.announceClientIp].some(
       (ip) => ip && !actualAddresses.includes(ip),
     );
     if (!config || actualAddresses.length === 0 || announcesOther) return [];
-    // What it says of itself is what its clients are told.
+    // The address that a node reports for itself is the one that its clients get.
     const isStale =
       hasContainerOrPod(node) &&
       members.length > 1 &&
@@ -178,8 +178,9 @@ export const misannounced = defineRule({
 });
 
 /**
- * Whether a node of a Compose project is meant for outside clients, and has nothing to serve yet. Without its announcement,
- * the cluster would form and be of no use to them. One that has data is worth bringing back even so.
+ * Whether a node of a Compose project is meant for outside clients, and has nothing to serve yet. Without its
+ * announcement, the cluster would form and be of no use to those clients. A node that has data is worth repairing even
+ * so.
  */
 function isEmptyNodeForOutsideClients(node: NodeSnapshot): boolean {
   const self = selfPeer(node);
@@ -192,7 +193,9 @@ function isEmptyNodeForOutsideClients(node: NodeSnapshot): boolean {
   );
 }
 
-/** One finding for all, because a node that is corrected alone may reach nobody to tell. */
+/**
+ * One finding covers all nodes, because a node that is corrected alone may reach no peer to pass its new address to.
+ */
 function matchUnreachableAnnouncements(
   announcements: readonly (MisannouncedEvidence & { node: NodeSnapshot })[],
 ): MatchDraft | [] {
@@ -236,7 +239,10 @@ function matchUnreachableAnnouncements(
   };
 }
 
-/** What trying the address cannot show: a server that asks for a password does not say which node it is. */
+/**
+ * Checks the announcement in the settings, because probing the address cannot identify a server that asks for a
+ * password.
+ */
 function matchWrongRedirection(to: NodeSnapshot, snapshot: TopologySnapshot): MatchDraft | [] {
   const from = snapshot.nodes.find((node) => node !== to && node.answer.kind === 'data');
   const mismatch = from && announcementMismatch({ kind: 'redirection', from, to }, snapshot);

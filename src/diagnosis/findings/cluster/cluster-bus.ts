@@ -33,7 +33,7 @@ import {
 
 interface UnreachedMember {
   readonly target: ClusterMember;
-  /** The members that cannot reach it, out of those that know it. */
+  /** The members that know the target but cannot reach it. */
   readonly unreachedBy: readonly ClusterMember[];
   readonly reporterCount: number;
 }

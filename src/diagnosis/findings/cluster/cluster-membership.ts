@@ -94,7 +94,10 @@ export const equalEpochs = defineRule({
 
 const GONE_FLAGS = ['fail', 'noaddr', 'handshake'];
 
-/** Silent nodes that are listed, and are none of those here. Not those that own slots: their absence has its own finding. */
+/**
+ * Nodes that are listed but silent, and match no container or pod. Owners of slots are left out: their absence has its
+ * own finding.
+ */
 export const leftoverClusterEntries = defineRule({
   id: 'leftovers',
   needs: ['cluster', 'members'],
@@ -139,7 +142,7 @@ export const leftoverClusterEntries = defineRule({
   },
 });
 
-/** No container or pod belongs to it: no responding node has its id, and no silent one has its address. */
+/** Whether no container or pod belongs to a peer: no responding node has its id, and no silent node has its address. */
 export function isPeerGone(peer: ClusterPeer, { nodes, absentMachines }: TopologySnapshot): boolean {
   if (peer.slots.length > 0 || absentMachines) return false;
   return !nodes.some((n) => {
@@ -238,7 +241,7 @@ export const notInCluster = defineRule({
     return outsiders.map(({ node, view, self }): MatchDraft => {
       const otherPeers = view.peers.filter((p) => p.id !== view.myId);
       const knowsNoPeers = otherPeers.length === 0;
-      // Among several that are new or silent, any may be the one that had those slots.
+      // If several nodes are new or silent, any of them may be the one that had the lost slots.
       const isOnlyCandidate =
         outsiders.length === 1 &&
         snapshot.nodes.every((one) => !hasContainerOrPod(one) || 'server' in one.answer);

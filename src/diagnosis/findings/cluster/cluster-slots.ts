@@ -242,7 +242,8 @@ function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedMaster & { r
     snapshot.origin === 'kubernetes' && allAnswer && !peer.linkConnected && isPeerGone(peer, snapshot);
   return listedMasters(snapshot).map((master) => ({
     ...master,
-    // A replica that has failed still counts, since it is reported as a node that is down. One whose pod is gone is not.
+    // A replica that has failed still counts, since it is reported as a node that is down. A replica whose pod is gone
+    // does not count.
     replicas: master.reporter.view.peers.filter(
       (p) => masterIdOf(p) === master.line.id && !p.flags.includes('noaddr') && !hasLostPod(p),
     ).length,

@@ -16,7 +16,7 @@ import { distinctBy, groupBy, memoizeByObject } from '../../../core/model/util/c
 export interface ClusterMember {
   readonly node: NodeSnapshot;
   readonly view: ClusterView;
-  /** Its line about itself. */
+  /** The node's own line in CLUSTER NODES. */
   readonly self: ClusterPeer;
 }
 
@@ -78,7 +78,7 @@ export const clusterMembersIn = (snapshot: TopologySnapshot): readonly ClusterMe
 
 export const hasMasterFlag = (peer: ClusterPeer): boolean => peer.flags.includes('master');
 
-/** What the other members report about one node. */
+/** The other members' CLUSTER NODES entries for one node. */
 export function peerEntriesFor(
   id: string,
   members: readonly ClusterMember[],
@@ -95,8 +95,9 @@ type PeerEntriesById = ReadonlyMap<string, readonly ClusterPeer[]>;
 const entriesCache = new WeakMap<ClusterView, { views: readonly ClusterView[]; entries: PeerEntriesById }>();
 
 /**
- * Lets a rule skip {@link peerEntriesFor} for nodes about which nobody reports anything unusual. With 100 nodes there are 10,000
- * entries, but equal ones are the same object (parse/cluster-nodes.ts), and the result is reused until a view changes.
+ * Lets a rule skip {@link peerEntriesFor} for nodes about which no member reports anything unusual. With 100 nodes
+ * there are 10,000 entries, but equal ones are the same object (parse/cluster-nodes.ts), and the result is reused until
+ * a view changes.
  */
 export function distinctPeerEntries(members: readonly ClusterMember[]): PeerEntriesById {
   const views = members.map(({ view }) => view);
@@ -127,7 +128,7 @@ export const clusterSizeLine = (node: NodeSnapshot, { peers, slotsAssigned }: Cl
 export const peerLinesAbout = (id: string, members: readonly ClusterMember[]): EvidenceLine[] =>
   peerEntriesFor(id, members).map(({ reporter, peer }) => peerLine(reporter.node, peer));
 
-/** A master with slots, as `by` lists it: the master itself or, if that was not asked, a peer. */
+/** A master with slots, as `reporter` lists it: the master itself or, if that was not queried, a peer. */
 export interface ListedMaster {
   readonly node: NodeSnapshot;
   readonly line: ClusterPeer;

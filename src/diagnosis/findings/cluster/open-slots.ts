@@ -1,4 +1,4 @@
-// What a move of slots can leave behind: open slots, and keys on a master that does not own them.
+// Rules for the leftovers of a slot migration: open slots, and keys on a master that does not own them.
 
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { type EvidenceLine, evidenceLine, observationLine } from '../../../core/model/rules/rule';
@@ -83,7 +83,7 @@ interface OpenSlotParticipants {
   readonly owners: readonly ClusterMember[];
 }
 
-/** How a slot is open. Each way needs a different repair; redis-cli gives up on `severalWithKeys` and `notOwner`. */
+/** How a slot is open. Each state needs a different repair; redis-cli gives up on `severalWithKeys` and `notOwner`. */
 type OpenSlotState =
   'moving' | 'elsewhere' | 'onlyMigrating' | 'onlyImporting' | 'several' | 'severalWithKeys' | 'notOwner';
 

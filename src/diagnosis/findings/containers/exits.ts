@@ -33,7 +33,7 @@ const HOSTNAMES_OFF: ExitCause = {
   ),
 };
 
-/** What the log and the configuration of a node say about its exit. */
+/** The cause of a node's exit, according to its log and its configuration. */
 function findExitCause({ evidence }: NodeSnapshot): ExitCause | undefined {
   const { fatalLine = '', settings, container } = evidence ?? {};
   if (container?.exitCode === 0 && settings?.daemonize === 'yes') return DAEMONIZED;
@@ -120,7 +120,7 @@ function matchExit(
   };
 }
 
-/** Waiting for the next attempt, or up for less than 30 s after several. */
+/** Whether a container waits for its next restart, or has been up for less than 30 s after several. */
 export const isRestarting = (node: NodeSnapshot): boolean =>
   containerStatusOf(node)?.state === 'restarting' ||
   ((processFactsOf(node)?.restartCount ?? 0) >= 3 &&

@@ -90,7 +90,8 @@ export const singlePointOfFailure = defineRule({
   afterMs: 10_000,
   find: (snapshot) => {
     const machines = machinesOf(snapshot.nodes);
-    // While a machine is away, every other one may be vital. That ends when it returns.
+    // While one machine does not respond, every other may be a single point of failure. That ends when the machine
+    // returns.
     if (machines.length < 2 || snapshot.nodes.some(({ container }) => container?.machineIsAway)) return [];
     return [
       ...matchShardsOnOneMachine(machines, snapshot),

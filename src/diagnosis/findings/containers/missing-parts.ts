@@ -7,7 +7,10 @@ import { userAction } from '../../../core/model/user-actions';
 import { labCommandLine, shellAccessOf } from '../../repair/plans/by-hand';
 import { defineRule, quoteFirstFew } from '../define-rule';
 
-/** What follows when the other nodes look for one that is gone. Their own repairs would give it up, with its data. */
+/**
+ * The rules that fire when the other nodes look for a removed node. Their own repairs would give that node up, with its
+ * data.
+ */
 const MISSING_NODE_SYMPTOMS: readonly RuleId[] = [
   'no-master',
   'owner-away',

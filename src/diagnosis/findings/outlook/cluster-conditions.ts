@@ -139,7 +139,7 @@ const clusterCandidateCondition: ConditionDefinition = {
   },
 };
 
-/** What a failover in a cluster takes, after cluster_legacy.c. */
+/** The conditions for a failover in a cluster, according to cluster_legacy.c. */
 export const CLUSTER_CONDITIONS: readonly ConditionDefinition[] = [
   majorityCondition,
   busCondition,

@@ -7,17 +7,20 @@ import { dataNodes, findNodeAt, observedRole } from '../../../core/model/topolog
 import { mastersWithoutSurvivor } from '../replication/master-loss';
 import { possibleReplicationLinks, replicasThatWouldRejectWrites } from './failover-readiness';
 
-// What the failover conditions of Sentinel and of Cluster share.
+// The parts that the failover conditions of Sentinel and of Cluster share.
 
 export type ConditionObjection = Pick<FailoverCondition, 'outcome' | 'reason'> | undefined;
 
 export interface ConditionDefinition extends Pick<FailoverCondition, 'id' | 'what'> {
-  /** Each warning or error of these rules violates it. */
+  /** Each warning or error of these rules violates the condition. */
   readonly rules: readonly RuleId[];
   readonly isRelevant?: (finding: Finding, snapshot: TopologySnapshot) => boolean;
-  /** Whether a failover may work although it is violated, by these findings or by none. Never, if omitted. */
+  /**
+   * Whether a failover may work although the condition is violated, by these findings or without any. Never, if
+   * omitted.
+   */
   readonly isSurvivable?: (violations: readonly Finding[], snapshot: TopologySnapshot) => boolean;
-  /** Undefined if the snapshot confirms it. */
+  /** Returns undefined if the snapshot confirms the condition. */
   readonly check: (snapshot: TopologySnapshot) => ConditionObjection;
 }
 
@@ -56,9 +59,9 @@ export const withoutHalted = (nodes: readonly NodeSnapshot[]): NodeSnapshot[] =>
   nodes.filter((node) => !isHalted(node));
 
 /**
- * Whether an address that other nodes report is that of a halted node. A stopped container may have lost its address, but
- * is the only explanation for an unknown one if all other nodes answer.
- * @param candidates the nodes that it may belong to
+ * Whether an address that other nodes report is that of a halted node. A stopped container may have lost its address,
+ * but is the only explanation for an unknown one if all other nodes answer.
+ * @param candidates the nodes that the address may belong to
  */
 export function isHaltedAt(
   snapshot: TopologySnapshot,
@@ -76,7 +79,7 @@ export const MASTER_HALTED: ConditionObjection = {
   reason: text('the master is not running, and has not been replaced yet'),
 };
 
-/** The nodes whose state is unknown. */
+/** Objects to the nodes whose state is unknown. */
 export const checkAllResponded = (nodes: readonly NodeSnapshot[]): ConditionObjection =>
   notCheckedOn(
     withoutHalted(nodes).filter((node) => !observedRole(node) && node.answer.kind !== 'notAsked'),

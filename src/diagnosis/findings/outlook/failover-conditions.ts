@@ -21,7 +21,7 @@ const CONDITIONS_BY_SHAPE: Readonly<Record<TopologySnapshot['shape'], readonly C
 
 /**
  * Whether a topology could fail over by itself. Empty if it is not meant to, is not running, or has not been formed.
- * That no rule objects confirms nothing: each condition also has to be observed.
+ * The absence of findings confirms nothing: each condition also has to be observed.
  * @param snapshot with evidence
  * @param pendingIds the ids of problems that have not lasted long enough to be findings
  */

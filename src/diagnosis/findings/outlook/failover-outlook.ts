@@ -24,7 +24,7 @@ export function failoverOutlook(conditions: readonly FailoverCondition[], reason
     : text('Would an automatic failover work? Unknown: {0}', why);
 }
 
-/** What has to be added to “healthy”, which would otherwise promise a failover. */
+/** The phrase to append to “healthy”, which would otherwise promise a failover. */
 export function failoverCaveat(conditions: readonly FailoverCondition[]): Text | undefined {
   const outcome = decisiveCondition(conditions)?.outcome;
   if (outcome === 'violated') return text('automatic failover is not assured');

@@ -23,7 +23,7 @@ import { brokenLinks } from '../replication/replication-links';
 import { shardsIn } from '../roles';
 import { monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
-// What works today, but would make a failover fail or leave a node behind.
+// Rules for setups that work at present, but would make a failover fail or leave a node behind.
 
 const canBeMaster = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.priority !== 0);
@@ -74,7 +74,7 @@ export const failoverLogin = defineRule({
 
 /**
  * The replicas that would reject writes as masters, because they ask for more replicas than they would have.
- * @param selectCounted which of a shard's replicas count
+ * @param selectCounted selects those of a shard's replicas that count
  */
 export const replicasThatWouldRejectWrites = (
   snapshot: TopologySnapshot,

@@ -38,7 +38,7 @@ const sentinelsWhere = (
     .filter(test)
     .map(({ node }) => node);
 
-/** Conditions about what the sentinels know say nothing without one that monitors. */
+/** Conditions about the sentinels' views cannot be checked without a sentinel that monitors a master. */
 const checkAnySentinelQueried = (snapshot: TopologySnapshot): ConditionObjection =>
   monitoringSentinelsIn(snapshot).length > 0
     ? undefined
@@ -69,7 +69,7 @@ function haltedVotersIfTooFew(snapshot: TopologySnapshot): NodeSnapshot[] {
   const monitoringSentinels = monitoringSentinelsIn(snapshot);
   const halted = sentinels.filter(isHalted);
   if (monitoringSentinels.length === 0) return halted.length === sentinels.length ? halted : [];
-  // One that has not answered may have a lower quorum.
+  // A sentinel that has not answered may have a lower quorum.
   const areAllKnown = monitoringSentinels.length + halted.length === sentinels.length;
   const hasVotes = ({ view }: MonitoringSentinel): boolean => {
     const voterCount = Math.max(knownSentinelCount(view), sentinels.length) - halted.length;
@@ -83,7 +83,7 @@ const WAITING_TO_RETRY: ConditionObjection = {
   reason: text('the master is down, and the sentinels wait twice failover-timeout before they try again'),
 };
 
-/** Sentinels may make the second one a replica, or fail over to a node that lacks its writes. */
+/** With two masters, sentinels may make the second a replica, or fail over to a node that lacks its writes. */
 function checkSingleMaster(snapshot: TopologySnapshot): ConditionObjection {
   const masters = dataNodes(snapshot).filter(
     (node) => observedRole(node) === 'master' && !node.pod?.isTerminating,
@@ -167,7 +167,7 @@ const quorumCondition: ConditionDefinition = {
   },
 };
 
-/** Whether it is unknown if these nodes let every sentinel run what it sends there. */
+/** Objects if it is unknown whether these nodes allow every sentinel to run the commands that it sends there. */
 function checkPermissionsKnown(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
@@ -320,7 +320,10 @@ const sentinelCommandsCondition: ConditionDefinition = {
   },
 };
 
-/** Only an address that is known to be all that a node has, or a lookup that was seen to end at once, rules this out. */
+/**
+ * Whether a lookup of the master's name may block a node. That is ruled out only if the node is known to have just an
+ * IP address, or if a lookup was seen to end at once.
+ */
 function mayLookupBlock({ evidence }: NodeSnapshot, reportedHost: string): boolean {
   const { lookup, mayHideHostnames = false } = evidence ?? {};
   if (!lookup) return mayHideHostnames || !isIpAddress(reportedHost);
@@ -354,7 +357,7 @@ const hostnamesCondition: ConditionDefinition = {
     checkAnySentinelQueried(snapshot),
 };
 
-/** What a failover by sentinels takes, after sentinel.c. */
+/** The conditions for a failover by sentinels, according to sentinel.c. */
 export const SENTINEL_CONDITIONS: readonly ConditionDefinition[] = [
   monitoringCondition,
   quorumCondition,

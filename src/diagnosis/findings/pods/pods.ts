@@ -72,7 +72,7 @@ export const podNotReady = defineRule({
       }),
 });
 
-/** Pods that have restarted since have the new password, and the others turn them away. */
+/** Pods that have restarted since the change have the new password, and the others reject them. */
 const CHANGED_PASSWORD_SYMPTOMS: SymptomList = [
   'link-wrong-password',
   'restarting',

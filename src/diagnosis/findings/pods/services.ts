@@ -107,7 +107,10 @@ function matchWrongPort({ name, targets }: PodService, master: PodNode): MatchDr
   };
 }
 
-/** A port that leads to no container. Any other may be that of a proxy or an exporter beside the server. */
+/**
+ * Whether a Service's port leads to no container. Any other port may be that of a proxy or an exporter beside the
+ * server.
+ */
 const leadsNowhere = ({ targets, isHeadless }: PodService, master: PodNode): boolean =>
   !isHeadless &&
   targets.length === 1 &&

@@ -8,20 +8,20 @@ import { type Text, text } from '../../../core/model/text';
 import { observedRole, onlyMaster, sentinelNodes } from '../../../core/model/topology';
 import { ALL_RULES } from '../evaluate-rules';
 
-/** What a second examination found after a repair. */
+/** The result of a second examination after a repair. */
 export interface RecheckResult {
   /** Whether every node that belonged to the topology was examined, and no problem is left or new. */
   readonly resolved: boolean;
   /** Warnings and errors that are left or new. */
   readonly remaining: readonly Finding[];
-  /** The findings that are only advice, or about what the owner chose. */
+  /** The findings that are only advice, or about the owner's deliberate choices. */
   readonly advice: readonly Finding[];
-  /** What no finding covers, such as nodes that could not be examined or have left the topology. */
+  /** Problems that no finding covers, such as nodes that could not be examined or have left the topology. */
   readonly unchecked: readonly Text[];
   readonly examinedTopology: TopologySnapshot;
 }
 
-/** The warnings and errors, but for what the owner chose and what follows from that. */
+/** The warnings and errors, except for the owner's deliberate choices and their symptoms. */
 export function unintendedProblemsIn(findings: readonly Finding[]): Finding[] {
   const choiceIds = new Set(findings.filter(isOwnersChoice).map(({ id }) => id));
   return findings.filter(
@@ -66,13 +66,13 @@ export function recheckAfterRepair(
 
 /**
  * The slowest effects of a repair take 30 s: sentinels stay in TILT mode that long, and a cluster keeps a master marked
- * as failed for two default node timeouts. ms
+ * as failed for two default node timeouts.
  */
 const REPAIR_EFFECT_TIMEOUT_MS = 40_000;
 
 /**
- * How long after a repair what remains may still go away by itself, ms.
- * @param unrelated the earlier findings that the repair was not meant to solve
+ * How long after a repair the remaining findings may still go away by themselves.
+ * @param unrelated the previous findings that the repair was not meant to solve
  */
 export function repairSettleTimeMs(
   { remaining, examinedTopology }: RecheckResult,

@@ -36,13 +36,13 @@ export function withRepairAsCommands(
   const advisedFinding = { ...rest, remedy: adviceRemedy(adviceText), ...(commands && { commands }) };
   const warning = !finding.causedBy && describeUndoRisk(commands ?? [], topology);
   if (!warning) return advisedFinding;
-  // The advice of a refusal ends by leading up to its commands.
+  // The advice of a refusal ends by introducing its commands, so the warning goes before it.
   const combinedText =
     remedy.kind === 'advice' ? joinTexts([warning, adviceText], ' ') : joinTexts([adviceText, warning], ' ');
   return { ...advisedFinding, remedy: adviceRemedy(combinedText) };
 }
 
-/** Our own actions refuse servers that we only read. */
+/** Replacements for our own actions, which refuse servers that we only read. */
 const ACTION_REPLACEMENTS: Partial<Record<UserAction, TextArg>> = {
   failover: '“REPLICAOF NO ONE”',
   repair: userAction('showStatus'),
@@ -76,7 +76,7 @@ function adviceFor(
       : planned;
   if (plan?.kind === 'cannot') return { advice: plan.why };
   const linesPerStep = plan?.steps.map((step) => shellLinesOf(step, topology, cliOptionsOf)) ?? [undefined];
-  // Who gets a slot depends on who has its keys.
+  // The new owner of a slot depends on which master has its keys.
   const isGuess =
     'slots' in repair &&
     topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);

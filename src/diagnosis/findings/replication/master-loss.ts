@@ -9,7 +9,7 @@ import { defineRule } from '../define-rule';
 import { replicasIn, shardsIn } from '../roles';
 import { knownSentinelCount, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
-// What stops with the master's container, and is needed to replace it.
+// Rules about the nodes that are needed to replace a master, but stop with its container.
 
 const stopsWith = ({ container, evidence }: NodeSnapshot, master: NodeSnapshot): boolean =>
   container !== undefined &&

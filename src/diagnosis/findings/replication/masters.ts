@@ -34,7 +34,10 @@ import { masterLine, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 import { adviseOnStalledFailover, failoverEvidence } from '../sentinel/stalled-failover';
 import { brokenLinks, isInRing, soleMasterOf } from './replication-links';
 
-/** Where other machines can reach a node that lets everyone in; undefined if there is no such place, or it is unknown. */
+/**
+ * The address at which other machines can reach a node that needs no login; undefined if there is none, or it is
+ * unknown.
+ */
 function openAddressOf(node: NodeSnapshot): string | undefined {
   const { publishedPort, publishedOn = '0.0.0.0' } = node.container ?? {};
   if (publishedPort === undefined || isLoopback(publishedOn)) return undefined;
@@ -110,7 +113,7 @@ export const noMaster = defineRule({
     if (snapshot.shape === 'cluster' || replicas.length === 0 || isBeingChecked(snapshot)) return [];
     if (nodesWithData.some((n) => observedRole(n) === 'master' || isMasterReportedByPeer(n, snapshot)))
       return [];
-    // A master that turns us away may well be serving others.
+    // A master that rejects our connection may well be serving others.
     if (replicas.some(({ node }) => deniesUsAccess(masterOf(node, snapshot)))) return [];
     // Replicas in a ring have no master either, but that has its own finding.
     if (brokenLinks(snapshot).some(({ cause }) => cause === 'link-ring' || cause === 'link-to-itself'))
@@ -172,7 +175,7 @@ export const upstreamDown = defineRule({
       replication.replicationId,
       replication.former?.id,
     ]);
-    // A master without the replicas' history may be a stranger. Then it is their own master that is down.
+    // A master without the replicas' history may be unrelated. Then it is their own master that is down.
     const related = cutOffReplicas.filter(({ replication }) =>
       masterReplicationIds.includes(replication.replicationId),
     );
@@ -278,7 +281,10 @@ export const twoMastersRule = defineRule({
   },
 });
 
-/** Also stops the sentinels, which have one password for all. That is the lesser fault, so this rule comes before theirs. */
+/**
+ * This also blocks the sentinels, which have one password for all nodes. That is the lesser problem, so this rule comes
+ * before theirs.
+ */
 export const masterLacksPassword = defineRule({
   id: 'master-lacks-password',
   needs: ['config'],

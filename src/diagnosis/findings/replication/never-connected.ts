@@ -1,4 +1,4 @@
-// Nodes that were meant to form a topology, but have not connected.
+// Rules for nodes that were meant to form a topology, but have not connected.
 
 import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { seesAllDataNodesDown } from '../../../core/model/answers/peer-reports';
@@ -73,7 +73,7 @@ export const clusterNeverCreated = defineRule({
   },
 });
 
-/** What follows when sentinels do not know each other. */
+/** The rules that fire when sentinels do not know each other. */
 const NO_MAJORITY_SYMPTOMS: readonly RuleId[] = ['quorum-too-large', 'no-quorum', 'sentinels-apart'];
 
 /** Sentinels find replicas and each other through the master. */
@@ -102,8 +102,8 @@ const leadsToOwnContainer = (host: string, node: NodeSnapshot, master: NodeSnaps
   containerOrPodId(node) !== containerOrPodId(master);
 
 /**
- * Whether a sentinel waits for a stopped master that a replica has replaced. It cannot find that one by itself if it has
- * started with an outdated file, and so knows no replicas.
+ * Whether a sentinel waits for a stopped master that a replica has replaced. The sentinel cannot find the new master by
+ * itself if it has started with an outdated file, and so knows no replicas.
  */
 const hasMissedFailover = (
   view: SentinelView,
@@ -117,8 +117,8 @@ const hasMissedFailover = (
   master.answer.replication.former !== undefined;
 
 /**
- * Whether the sentinels' master is at an address that the topology has left behind. Otherwise it may just be down, and
- * the master that responds a stranger: then they have replicas to promote.
+ * Whether the sentinels monitor an address that the topology no longer uses. Otherwise their master may just be down,
+ * and the master that responds may be unrelated; then they have replicas to promote.
  */
 const isObsoleteAddress = (
   monitored: NodeSnapshot | undefined,

@@ -38,7 +38,10 @@ function isSeenAtGateway({ node, replication }: ReplicaNode, snapshot: TopologyS
   );
 }
 
-/** Another machine sees the address of this one, which is right. Only the port is wrong. */
+/**
+ * Describes the problem for a master on another machine. It sees this machine's address, which is right; only the port
+ * is wrong.
+ */
 function describeForRemoteMaster(node: NodeSnapshot): Pick<MatchDraft, 'what' | 'why' | 'remedy'> {
   const publishedPort = node.container?.publishedPort;
   return {

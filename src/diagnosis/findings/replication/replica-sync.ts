@@ -46,7 +46,9 @@ const SYNC_LOOP_THRESHOLD = 4;
 /** A replica in a loop is connected for a moment after each copy. */
 const MAX_OVERFLOW_AGE_MS = 15_000;
 
-/** The times that a master's log shows it dropping a replica, and that its current limit would not have prevented. */
+/**
+ * The log entries in which a master drops a replica for an overflow that its current limit would not have prevented.
+ */
 function overflowsOf({ evidence }: NodeSnapshot): readonly ServerLogEntry[] {
   const limits = (evidence?.config?.replicaBufferLimit ?? '1').split(' ', 2).map(Number);
   return findBufferOverflows(evidence?.log ?? [], Math.min(...limits.filter((limit) => limit > 0)));

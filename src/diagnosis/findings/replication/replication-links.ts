@@ -146,7 +146,9 @@ function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): L
   return isUnknown ? 'link-refused' : 'link-unexplained';
 }
 
-/** A name can mean a pod that the cluster's DNS does not know by it. The replica's latest attempt decides. */
+/**
+ * Whether a replica dials a pod by a name that the cluster's DNS does not know. The replica's latest attempt decides.
+ */
 function cannotResolve({ node, replication, master }: Omit<BrokenLink, 'cause'>): boolean {
   const { log = [], linkError = '' } = node.evidence ?? {};
   if (!master?.pod || mayLookupPredatePod(replication.masterHost, master)) return false;
@@ -218,9 +220,9 @@ interface LinkRuleDefinition extends Pick<RuleDefinition, 'needs' | 'summary' | 
   readonly what: (link: BrokenLink, snapshot: TopologySnapshot) => Text;
   readonly why: Text;
   readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => MatchDraft['remedy'];
-  /** Follows `why`. */
+  /** A sentence that is appended to `why`. */
   readonly hint?: (link: BrokenLink) => Text | undefined;
-  /** Takes the place of `remedy`. */
+  /** Commands for the user, which take the place of `remedy`. */
   readonly manualRemedy?: (link: BrokenLink, snapshot: TopologySnapshot) => MatchRemedy | undefined;
 }
 
@@ -231,9 +233,9 @@ function symptomsOf(link: BrokenLink, snapshot: TopologySnapshot): SymptomList {
     ...symptomsOfLostReplica(node, snapshot),
     // A replica without a link refuses its own replicas (NOMASTERLINK).
     { rules: ['link-unexplained'], on: idsOf(replicasOfMasters([node], snapshot)) },
-    // It keeps us out as well, or we cannot see it, so nothing shows that it is down.
+    // The master rejects us as well, or we cannot see it, so nothing shows that it is down.
     (rejectsUsToo || remoteMasterOf(link, snapshot)) && 'no-master',
-    // The commands for pods cure the whole loop.
+    // The commands for pods repair the whole loop.
     cause === 'link-ring' &&
       node.pod && ['link-ring', 'link-unexplained', 'chained-replica', SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
     replication.priority !== 0 && 'no-candidate',

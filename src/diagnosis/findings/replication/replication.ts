@@ -181,7 +181,7 @@ const versionOf = ({ product, version }: ServerFacts): string => `${product} ${v
 /** Seconds a link should be able to be down without causing a full sync. */
 const MIN_BACKLOG_SECONDS = 10;
 
-/** Minimum time between two samples, so that a short burst is not taken for the write rate. ms */
+/** Minimum time between two samples, so that a short burst is not taken for the write rate. */
 const MIN_SAMPLE_INTERVAL_MS = 10_000;
 
 const MB = 1024 * 1024;

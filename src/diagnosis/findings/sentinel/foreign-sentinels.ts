@@ -22,7 +22,9 @@ const hasLiveMaster = ({ masterRunId, flags }: SentinelView): boolean =>
 const liveReplicas = ({ replicas }: SentinelView) =>
   replicas.filter(({ runId, flags }) => runId !== '' && !hasDownFlag(flags));
 
-/** The sentinels among `others` that have another master than this one, but share its votes or one of its replicas. */
+/**
+ * The sentinels among `otherNodes` that have another master than this one, but share its votes or one of its replicas.
+ */
 export function findForeignSentinels(
   node: NodeSnapshot,
   otherNodes: readonly NodeSnapshot[],
@@ -53,7 +55,10 @@ export function findForeignSentinels(
   });
 }
 
-/** Two groups may have been taken for one topology. A single sentinel that has gone astray is `masters-differ`. */
+/**
+ * Two groups may have been taken for one topology. A single sentinel with a different master is reported by
+ * `masters-differ`.
+ */
 function foreignSentinelsInTopology(
   sentinel: MonitoringSentinel,
   snapshot: TopologySnapshot,

@@ -44,7 +44,9 @@ import { matchRunningButUnreached, type SentinelPeerList } from './silent-peers'
 
 // A failover needs the sentinels to reach the master, each other and a replica (sentinelSelectSlave in sentinel.c).
 
-/** A log keeps its old entries, so a failed lookup counts only while the node still misses someone. */
+/**
+ * Whether a node fails to reach a peer. A log keeps its old entries, so a failed lookup counts only while this holds.
+ */
 export function hasUnreachablePeer(node: NodeSnapshot): boolean {
   if (node.answer.kind === 'unreachable') return node.answer.reason === 'timeout';
   return unreachedHosts(node).length > 0;
@@ -190,7 +192,7 @@ const unreachedBySentinels = oncePerSnapshot((snapshot): readonly UnreachedNode[
   ),
 );
 
-/** The part that a node has for the sentinels that do not reach it. */
+/** The role that a node has for the sentinels that do not reach it. */
 function roleOf({ to }: UnreachedNode, snapshot: TopologySnapshot): 'sentinel' | 'master' | 'replica' {
   if (to.intended === 'sentinel') return 'sentinel';
   const isMonitored = monitoringSentinelsIn(snapshot).some(({ view }) =>
@@ -199,7 +201,7 @@ function roleOf({ to }: UnreachedNode, snapshot: TopologySnapshot): 'sentinel' |
   return isMonitored ? 'master' : 'replica';
 }
 
-/** What follows if it is known why a node is not reached. */
+/** The findings that follow, by role, if it is known why a node is not reached. */
 const SYMPTOMS_BY_ROLE: Readonly<Record<ReturnType<typeof roleOf>, readonly (Symptoms | RuleId)[]>> = {
   sentinel: ['unresolved-name', 'stale-sentinels'],
   master: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER, 'no-master', 'masters-differ'],
@@ -217,7 +219,8 @@ function matchUnreached(snapshot: TopologySnapshot, peerList: SentinelPeerList, 
       ...describeUnreached(unreachedNode),
       remedy: mismatch?.remedy ?? adviseOnUnexplainedLink(links[0]),
       isLasting: cannotComeUp(links[0], snapshot),
-      // Not a quorum above the number of running sentinels: that stays too large when they all reach each other.
+      // This does not explain a quorum above the number of running sentinels, which stays too large when they all reach
+      // each other.
       explains: [
         role !== 'replica' && ['no-quorum', 'sentinels-apart'],
         mismatch && SYMPTOMS_BY_ROLE[role],

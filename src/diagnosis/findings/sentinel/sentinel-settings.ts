@@ -188,9 +188,7 @@ export const noQuorum = defineRule({
   },
 });
 
-/**
- * Below `least`, a short pause on a busy machine looks like a failure. Above `most`, an outage lasts for minutes. ms
- */
+/** Below `min`, a short pause on a busy machine looks like a failure. Above `max`, an outage lasts for minutes. */
 const DOWN_AFTER_RANGE_MS = { min: 500, max: 120_000 };
 
 const MAX_FAILOVER_TIMEOUT_MS = 3_600_000;

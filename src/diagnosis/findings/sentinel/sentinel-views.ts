@@ -49,7 +49,7 @@ export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly str
 export const masterLine = ({ node, view }: Pick<MonitoringSentinel, 'node' | 'view'>): EvidenceLine =>
   evidenceLine(node, `${view.masterName} ${masterAddressOf(view)}`);
 
-/** The same with the flags that it has for that master. */
+/** Like {@link masterLine}, with the flags that the sentinel has for that master. */
 export const masterFlagsLine = ({ node, view }: MonitoringSentinel): EvidenceLine =>
   evidenceLine(node, `${view.masterName} ${masterAddressOf(view)} ${view.flags.join(',')}`);
 

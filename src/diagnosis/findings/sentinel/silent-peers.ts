@@ -42,7 +42,7 @@ function mayStillExist(peer: SentinelEntry, topology: TopologySnapshot): boolean
   });
 }
 
-/** Three periods of the hello message. ms */
+/** Three periods of the hello message. */
 const MAX_HELLO_AGE_MS = 6000;
 
 /** A sentinel that has died sent its last hello before its last reply, or up to a second after it. */
@@ -51,7 +51,7 @@ const keepsSendingHellos = ({ lastHelloMs, lastReplyMs = 0 }: SentinelPeer): boo
 
 export type SentinelPeerList = 'replicas' | 'otherSentinels';
 
-/** What shows that a peer is running, although the sentinel cannot reach it. */
+/** Describes the evidence that a peer is running, although the sentinel cannot reach it. */
 function findSignOfLife(
   peer: SentinelEntry,
   view: SentinelView,
@@ -108,7 +108,8 @@ const listingLines = (peers: readonly SilentPeer[]): EvidenceLine[] =>
   );
 
 /**
- * Those that are running. A reset would not help: the sentinels would learn the same address again within seconds.
+ * The silent peers that are running. A reset would not help: the sentinels would learn the same address again within
+ * seconds.
  * @param unreachedLocalNodes the nodes here that sentinels do not reach, whose settings say more
  */
 export function matchRunningButUnreached(

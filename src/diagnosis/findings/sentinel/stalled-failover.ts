@@ -8,7 +8,7 @@ import { type Text, text } from '../../../core/model/text';
 import { adviseNextStep, adviseRunning, logCommand, shellCommandFor } from '../next-step';
 import { type MonitoringSentinel, masterFlagsLine, monitoringSentinelsIn } from './sentinel-views';
 
-// How far the sentinels have got with replacing a master that is gone.
+// Describes how far the sentinels have got with replacing a master that is gone.
 
 const withFlag = (sentinels: readonly MonitoringSentinel[], flag: string): MonitoringSentinel[] =>
   sentinels.filter(({ view }) => view.flags.includes(flag));

@@ -47,14 +47,14 @@ export function sentinelUsersOn(target: NodeSnapshot, { node, view }: Monitoring
   }
   const connectedUsers = target.evidence?.sentinelUsers ?? [];
   if (connectedUsers.length > 0) return connectedUsers;
-  // Nobody else has a reason to send these.
+  // Only a sentinel has a reason to send these commands.
   const refused = recentAclRefusals(target).filter(
     ({ object }) => isVote(object) || object === '__sentinel__:hello',
   );
   return refused.flatMap(({ user }) => user ?? []);
 }
 
-/** What a sentinel sends to a node under its usual name. */
+/** The commands that a sentinel sends to a node under their usual names. */
 export function commandsSentTo(
   target: NodeSnapshot,
   { node, answer }: MonitoringSentinel,

@@ -15,7 +15,7 @@ const rescuePodNameOf = ({ name }: PodFacts): string => `${name.slice(0, 56)}-re
 const checkToolOf = ({ image }: PodFacts, format: 'aof' | 'rdb'): string =>
   `${/valkey/i.test(image) ? 'valkey' : 'redis'}-check-${format}`;
 
-/** Runs a script in the second pod, with the path of the file in $f. */
+/** A shell line that runs a script in the rescue pod, with the path of the file in $f. */
 function rescueScriptLine(pod: PodFacts, file: string, script: string, ...options: string[]): string {
   const candidatePaths = pod.lastingFolders.flatMap((folder) =>
     ['/', '/*/'].map((separator) => `${quoteShellArg(folder)}${separator}${file}`),
@@ -40,7 +40,9 @@ function replaceScript(pod: PodFacts, file: string): string {
   return `n=$(date +%s); cd "\${f%/*}" && ${receiveScript(baseFile)} && : > ${incrementFile} && ${writeManifest} && mv new.manifest ${stem}.manifest`;
 }
 
-/** The commands that save a replica's data and send it to the second pod; undefined if its file is not known. */
+/**
+ * The commands that save a replica's data and send it to the rescue pod; undefined if the replica's file is not known.
+ */
 function restoreFromReplicaCommands(
   replica: NodeSnapshot,
   pod: PodFacts,
@@ -54,7 +56,7 @@ function restoreFromReplicaCommands(
   return [...saveCommands, `${readCommand} | ${rescueScriptLine(pod, file, replaceScript(pod, file), '-i')}`];
 }
 
-/** How to mend the append-only file of a pod, beginning with a copy of it; undefined if no commands can be given. */
+/** How to repair the append-only file of a pod, beginning with a copy of it; undefined if no commands can be given. */
 export function repairAofInPodRemedy(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,

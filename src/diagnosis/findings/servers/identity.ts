@@ -1,4 +1,4 @@
-// Who is a server, and what belongs together.
+// Rules about which addresses are servers, and which servers belong together.
 
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { clientRefusalReason } from '../../../core/model/answers/refusals';

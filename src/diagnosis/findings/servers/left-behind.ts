@@ -1,4 +1,4 @@
-/** What one of our own operations leaves if it is interrupted, or cannot safely finish. */
+/** Rules for the leftovers of our own operations that were interrupted, or could not safely finish. */
 
 import { joinFirstNames, joinNames } from '../../../core/model/node-names';
 import type { LeftoverContainer } from '../../../core/model/observed/evidence';
@@ -85,7 +85,7 @@ export const containerSetAside = defineRule({
   summary: 'Recreating a container was interrupted, and the previous container may hold the data',
   severities: ['error', 'warning'],
   repairs: ['settleContainers'],
-  // Both containers exist for as long as a repair is at work on them.
+  // Both containers exist for as long as a repair is working on them.
   afterMs: 15_000,
   find: onEachNode((node) => node.evidence?.left && matchLeftoverContainer(node, node.evidence.left)),
 });
@@ -149,7 +149,7 @@ export const failoverHeld = defineRule({
   summary: 'Topology Lab has held off a failover that would have lost data, and has not allowed it again',
   severities: ['warning'],
   repairs: ['releaseHolds', 'startNodes', 'unpauseNodes', 'joinNetwork'],
-  // A restart holds them for as long as it takes.
+  // A restart keeps its holds for as long as it takes.
   afterMs: 15_000,
   find: (snapshot) => {
     const holds = heldNodes(snapshot);

@@ -9,7 +9,7 @@ export const unreadConfigRule = defineRule({
   needs: ['container'],
   uses: ['log'],
   summary: 'A configuration file is a folder, or the server was not told to read it',
-  // The defaults may do, unless the command asks for the file. It is at least as severe as what it explains.
+  // The defaults may be enough, unless the command names the file. The finding is at least as severe as its symptoms.
   severities: ['error', 'warning', 'info'],
   find: onEachNode((node, { doubt }) => {
     const { unreadConfig: unread, fatalLine } = node.evidence ?? {};

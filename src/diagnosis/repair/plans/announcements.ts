@@ -11,7 +11,7 @@ import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } 
 import { type CommandStep, NO_CONFIG_FILE_ERRORS } from './repair-step';
 import { type StepCondition, waitAfterLastStep } from './step-condition';
 
-/** Nodes announce a change in their next ping, which takes at most a node timeout. ms */
+/** Nodes announce a change in their next ping, which takes at most a node timeout. */
 const ANNOUNCE_TIMEOUT_MS = 30_000;
 
 /**

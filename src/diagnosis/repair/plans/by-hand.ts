@@ -1,4 +1,4 @@
-/** What the user can run in place of a repair that we refuse, and how that is written for a POSIX shell. */
+/** The steps that the user can run in place of a repair that we refuse, and how they are written for a POSIX shell. */
 
 import type { NodeRef } from '../../../core/model/node-ref';
 import type { ClientEvidence } from '../../../core/model/observed/evidence';
@@ -41,7 +41,7 @@ export function startOrUnpauseSteps(nodes: readonly NodeSnapshot[]): ManualStep[
   });
 }
 
-/** A refusal because these nodes do not respond, with the steps that would wake them. */
+/** A refusal because these nodes do not respond, with the steps that would start or unpause them. */
 export const refuseAsNotResponding = (
   why: Text,
   ids: readonly string[],
@@ -84,8 +84,9 @@ export function toManualSteps(steps: readonly RepairStep[], master: NodeSnapshot
 }
 
 /**
- * Asks for a password unless the variable has it. It is then in no argument list and no shell history.
- * @param prompt plain words of our own
+ * A shell line that asks for a password unless the variable has it. The password is then in no argument list and no
+ * shell history.
+ * @param prompt plain text of our own
  */
 export const passwordPromptLine = (variable: string, prompt: string): string =>
   `{ [ -n "$${variable}" ] || { printf %s ${quoteShellArg(`${prompt}? `)}; stty -echo; IFS= read -r ${variable}; stty echo; echo; }; export ${variable}; }`;
@@ -123,7 +124,7 @@ export function manualCommandsOf({ manualSteps = [] }: ManualAdvice, topology: T
   return [[...prompts, ...linesPerStep.flat()].join(' &&\n')];
 }
 
-/** What to do about a refusal, leading up to its commands if it has any. */
+/** The advice for a refusal, which ends by introducing its commands if it has any. */
 export function manualAdviceOf(
   { next, manualSteps = [] }: ManualAdvice,
   commands: readonly string[],

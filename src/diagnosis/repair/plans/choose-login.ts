@@ -5,14 +5,17 @@ export interface KnownPassword {
   readonly password: string;
   /** SHA-256, as ACL LIST shows it. */
   readonly hash: string;
-  /** `container`: its command, a variable or a Docker secret. `other`: a server's memory, or the user, who may want it in no file. */
+  /**
+   * `container`: its command, a variable or a Docker secret. `other`: a server's memory, or the user, who may not want
+   * it in any file.
+   */
   readonly source: (typeof PASSWORD_SOURCES)[number];
 }
 
 export interface LoginChoice {
   readonly user: string;
   readonly secret: KnownPassword;
-  /** False for an administrator that serves for lack of another user. Only a sentinel ever saves it. */
+  /** False for an administrator that is used for lack of another user. Only a sentinel ever saves such a login. */
   readonly isMeantForLinks: boolean;
 }
 

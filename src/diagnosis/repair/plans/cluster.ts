@@ -69,7 +69,7 @@ function clusterNodeRef(node: NodeSnapshot, self: ClusterPeer): NodeRef {
 
 /**
  * Time for all nodes to forget the missing ones. Gossip from a node that still knows them can bring them back, except
- * on nodes that forgot them less than 60 s ago. ms
+ * on nodes that forgot them less than 60 s ago.
  */
 const FORGET_TIMEOUT_MS = 20_000;
 
@@ -124,7 +124,7 @@ export function planForgetNodes(
   return createRepairPlan(repair, waitAfterLastStep(steps, forgottenCondition), loss ? [loss] : []);
 }
 
-/** Time for a handshake and a round of gossip, or for a node marked as failed to be accepted again after a ping. ms */
+/** Time for a handshake and a round of gossip, or for a node marked as failed to be accepted again after a ping. */
 const MEET_TIMEOUT_MS = 30_000;
 
 const NEW_ID_TIMEOUT_MS = 20_000;

@@ -107,7 +107,7 @@ export function planFixAddress(
 
 /**
  * Replicas reconnect every second, and a cluster node marked as failed is accepted again after a ping. But a replica
- * that is still waiting for an answer from the other network gives up only after `repl-timeout`, 60 s by default. ms
+ * that is still waiting for an answer from the other network gives up only after `repl-timeout`, 60 s by default.
  */
 const LINK_TIMEOUT_MS = 75_000;
 
@@ -166,7 +166,7 @@ function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string |
 
 const IP_ADDRESS_PATTERN = /^(\d+\.){3}\d+$|:/;
 
-/** What still keeps a node from being connected to its cluster or its master. */
+/** Describes why a node is not yet connected to its cluster or its master. */
 function describeMissingLink(currentSnapshot: TopologySnapshot, id: string): string | undefined {
   const node = currentSnapshot.nodes.find((n) => n.id === id);
   if (node?.answer.kind === 'sentinel') return undefined;
@@ -181,7 +181,7 @@ function describeMissingLink(currentSnapshot: TopologySnapshot, id: string): str
     : undefined;
 }
 
-/** Nodes announce their host name in their pings. ms */
+/** Nodes announce their host name in their pings. */
 const HOSTNAME_GOSSIP_TIMEOUT_MS = 30_000;
 
 /**
@@ -257,7 +257,7 @@ const ALL_ANNOUNCE_HOSTNAME: StepCondition = {
 
 type RecreationRepair = RepairOf<'moveSentinelFile' | 'recreateWithVolume' | 'loadModulesOnce'>;
 
-/** Time to load the data and find the peers. ms */
+/** Time to load the data and find the peers. */
 const RECREATE_TIMEOUT_MS = 60_000;
 
 /**

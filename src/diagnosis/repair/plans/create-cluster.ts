@@ -194,7 +194,7 @@ function additionalSlotsOf(masters: readonly AddressedClusterMember[]): SlotRang
   return masters.map(({ self }) => toSlotRanges(freeSlots.filter((slot) => owners.get(slot) === self.id)));
 }
 
-/** @param masterByReplica replicas whose master is decided */
+/** @param masterByReplica the replicas whose master is already decided */
 function creationSteps(
   nodes: readonly AddressedClusterMember[],
   masters: readonly AddressedClusterMember[],

@@ -235,7 +235,7 @@ function linksMadeBy(
 
 const mayHaveOwnKeys = ({ node, master }: ReplicaMasterPair): boolean => !hasAllKeysOf(master, node);
 
-/** Whether a node that should lose no key needs a closer look all the same. */
+/** Whether the data of a node that should lose no key still has to be compared. */
 function needsComparison({ node, master }: ReplicaMasterPair): boolean {
   if (hasAllWritesOf(master, node))
     return observedRole(node) === 'master' && hasLostMostKeys(keyCountOf(master), keyCountOf(node));

@@ -23,7 +23,7 @@ export function fragmentRefusal({ kind }: Repair, snapshot: TopologySnapshot): R
   );
 }
 
-/** How the user says what belongs to a topology. */
+/** Advice on how the user can state which servers belong to a topology. */
 export function adviseOnMembership(snapshot: TopologySnapshot, { containers }: GroupingDoubt): Text {
   const { nodes } = snapshot;
   if (!sourceCan(snapshot, 'members'))

@@ -1,11 +1,14 @@
 import { render, type Text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
 
-/** No verb has to agree with a name that stands before such a mark. */
+/**
+ * Matches messages in which punctuation follows the first placeholder. No verb has to agree with it there, so it can
+ * take a list of names.
+ */
 const ACCEPTS_LIST_PATTERN = /\{0\}[,.:]/;
 
 /**
- * Says once what differs only in the nodes that it names first, as in “On {0}, …”.
+ * Merges messages that differ only in the nodes that they name first, as in “On {0}, …”.
  * @param isNodeName whether a word names a node
  */
 export function mergeMessagesByNodes(texts: readonly Text[], isNodeName: (word: string) => boolean): Text[] {

@@ -1,4 +1,6 @@
-/** An address that the engine has assigned is another one at the next start. This finds what lasts instead. */
+/**
+ * An address that the engine has assigned may be different at the next start. This file finds hosts that stay the same.
+ */
 import { isIpAddress, lastEighthOfSubnet } from '../../../core/model/addresses/addresses';
 import { isVersionAtLeast, serverVersionOf } from '../../../core/model/images/server-version';
 import type { NetworkEvidence } from '../../../core/model/observed/evidence';
@@ -17,7 +19,7 @@ const MAX_NAME_LENGTH = 63;
 export interface NodeEdit {
   readonly node: NodeSnapshot;
   readonly edit: Text;
-  /** The setting that it is about, and whether the repair itself changes that. */
+  /** The setting that the edit is about, and whether the repair itself changes that setting. */
   readonly line?: { readonly name: string; readonly isRepaired: boolean } | undefined;
 }
 
@@ -39,7 +41,7 @@ export function containerNameInsteadOf(
   return isResolvable && name && name.length <= MAX_NAME_LENGTH ? name : undefined;
 }
 
-/** A server that names another one. */
+/** A server's configured reference to another server. */
 export interface ServerReference {
   readonly from: NodeSnapshot;
   readonly host: string;
@@ -57,7 +59,6 @@ export interface NetworkContext {
 
 /** Prefers names. If one link cannot use a name, all nodes get fixed addresses, or else one could take another's. */
 export class LastingAddresses {
-  /** Whether the nodes have to leave the default network. */
   readonly #mustLeaveDefaultNetwork: boolean;
   readonly #needsFixedAddresses: boolean;
 
@@ -86,7 +87,7 @@ export class LastingAddresses {
       : this.#nameOf(transient.to);
   }
 
-  /** What the containers need for those hosts to lead to them. */
+  /** The edits that the containers need, so that the hosts of {@link hostFor} lead to them. */
   edits(): NodeEdit[] {
     const { nodes, shape } = this.snapshot;
     const nodesToMove = this.#mustLeaveDefaultNetwork ? nodes.filter(isOnDefaultNetwork) : [];
@@ -115,7 +116,10 @@ export class LastingAddresses {
     ];
   }
 
-  /** Undefined if the link's host is a name, a fixed address or the machine's. */
+  /**
+   * Describes a link whose host may change at the next start. Undefined if the host is a name, a fixed address or the
+   * machine's.
+   */
   #findTransientTarget(
     link: ServerReference,
   ): { link: ServerReference; to: NodeSnapshot; network: NetworkEvidence } | undefined {

@@ -43,7 +43,7 @@ interface WantedSetting {
 }
 
 /**
- * What to change in the files and commands from which containers would be recreated without the repair. It is worked out
+ * The edits for the files and commands from which containers would be recreated without the repair. They are derived
  * from the containers, for `docker run` and for Compose files that cannot be read.
  * @param sources by node id
  * @param subnets by network
@@ -249,7 +249,10 @@ function editsFor(wanted: WantedSetting, addresses: LastingAddresses): NodeEdit[
   }));
 }
 
-/** Of the edits of several repairs: a link that one only gives a lasting host is left to another that changes it. */
+/**
+ * Combines the edits of several repairs. An edit that only gives a link a lasting host is dropped if another repair
+ * changes that link.
+ */
 export const withoutOverruledEdits = (edits: readonly LastingEdit[]): LastingEdit[] =>
   edits.filter(({ line, nodeIds }) => {
     const isRepairedOn = (id: string): boolean =>
@@ -269,7 +272,7 @@ function sourceAfterSaving({ name, values = [] }: ConfigLine, source: ConfigSour
   };
 }
 
-/** What else it takes until an edit of a file that is not mounted from the host reaches the next container. */
+/** The further steps that make an edit reach the next container, if its file is not mounted from the host. */
 function followUpsOfFileEdit(node: NodeSnapshot, { file, service }: ConfigSource): Text[] {
   const mount = file && mountOf(file.path, node);
   const image = node.evidence?.container?.image;
@@ -332,7 +335,7 @@ function findLine(
 const mountOf = (path: string, { evidence }: NodeSnapshot): ContainerMount | undefined =>
   findMountOf(path, evidence?.container?.mounts ?? []);
 
-/** Whether what a server writes there is found by its next container. */
+/** Whether the next container of a node finds what the server writes to this path. */
 function survivesRecreation(path: string, node: NodeSnapshot): boolean {
   const mount = mountOf(path, node);
   return (

@@ -55,7 +55,7 @@ export const heldNodes = ({ nodes }: TopologySnapshot) =>
     return hold && isHoldInEffect(hold, node) ? [{ node, hold }] : [];
   });
 
-/** Sets back what was changed to hold off a failover. */
+/** Restores the settings that were changed to hold off a failover. */
 export function planReleaseHolds(
   repair: RepairOf<'releaseHolds'>,
   snapshot: TopologySnapshot,

@@ -49,7 +49,7 @@ export function planMeetAgain(
     : refuseRepair(text('All nodes know each other’s current addresses.'));
 }
 
-/** Redis's default, ms. */
+/** Redis' default. */
 const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
 /**
@@ -156,7 +156,10 @@ const ALL_LINKED: StepCondition = {
   },
 };
 
-/** How long nodes ignore one that they were told to forget (CLUSTER_BLACKLIST_TTL), ms. No command shows what is left of it. */
+/**
+ * How long nodes ignore a node that they were told to forget (CLUSTER_BLACKLIST_TTL). No command shows the remaining
+ * time.
+ */
 const FORGET_BAN_DURATION_MS = 60_000;
 
 const LINKED_AFTER_BAN: StepCondition = {

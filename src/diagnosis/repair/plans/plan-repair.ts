@@ -36,7 +36,10 @@ import type { KeyCounts } from './settle-slots';
 import { findSlotsRefusal, planCloseSlots, planReturnKeys, planSlotOwners } from './slots';
 import { planRebuild, planStartNodes } from './start-nodes';
 
-/** Why a repair is not possible right now; undefined if it is. Called every second, so it does no work per slot. */
+/**
+ * Returns why a repair is not possible right now, or undefined if it is. It is called every second, so it does no work
+ * per slot.
+ */
 export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): RepairRefusal | undefined {
   switch (repair.kind) {
     case 'coverSlots':
@@ -53,7 +56,8 @@ export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): R
  * the same plan.
  * @param keyCounts counts for the slots that `slotsToCount` returns
  * @param networksWithoutFixedIps the networks in which the engine allows no fixed addresses, for `fixAddress`
- * @param outdatedNodeIds the stopped nodes whose files lack recent writes, for `startNodes`
+ * @param
+ * outdatedNodeIds the stopped nodes whose files lack recent writes, for `startNodes`
  */
 export function planRepair(
   repair: Repair,
@@ -68,7 +72,7 @@ export function planRepair(
   return mapPlans(planResult, (plan) => protectData(plan, snapshot));
 }
 
-/** What some plans need to know beyond the snapshot. */
+/** The facts that some planners need besides the snapshot. */
 interface PlanningInputs {
   readonly keys: KeyCounts;
   readonly networksWithoutFixedIps: readonly string[];

@@ -2,7 +2,7 @@ import type { RedisCommand } from '../../../topologies/failover/failover-plan';
 import type { RepairPlan } from './repair-plan';
 import { PASSWORD_PLACEHOLDER, type RepairStep } from './repair-step';
 
-/** A change that a repair makes to a server, as the line of a configuration file that would make it last. */
+/** A change that a repair makes to a server, as the line of a configuration file that would make it permanent. */
 export interface PlannedSetting {
   readonly nodeId: string;
   /**
@@ -10,7 +10,10 @@ export interface PlannedSetting {
    * `sentinel quorum mymaster` is the last word of the monitor line.
    */
   readonly name: string;
-  /** Its other words; undefined if the line is to be removed. Empty for a password, which no plan contains. */
+  /**
+   * The remaining words of the line; undefined if the line is to be removed. Empty for a password, which no plan
+   * contains.
+   */
   readonly values: readonly string[] | undefined;
   readonly isPassword: boolean;
 }
@@ -36,7 +39,7 @@ function toConfigLine([command, ...args]: RedisCommand): { name: string; values:
   switch (`${command} ${subcommand}`) {
     case 'CONFIG SET': {
       const values = rest.flatMap((value) => value.split(' '));
-      // That limit has a line for each class of clients.
+      // The `client-output-buffer-limit` directive has one line for each class of clients.
       if (name !== 'client-output-buffer-limit') return { name, values };
       return { name: `${name} ${values[0]}`, values: values.slice(1) };
     }

@@ -17,32 +17,32 @@ export interface RepairPlan {
   readonly kind: 'repair';
   readonly repair: Repair;
   readonly steps: readonly RepairStep[];
-  /** What it gives up or costs, one sentence each. */
+  /** The costs and risks of the repair, one sentence each. */
   readonly costs: readonly Text[];
   /** Ids of the replicas that will have fewer keys afterwards. */
   readonly replicasLosingKeys?: readonly string[];
   /** These nodes are compared before the first step, and backed up if they differ. */
   readonly overwrites?: readonly PlannedOverwrite[];
-  /** Those of `givesUp` that the result repeats. */
+  /** The `costs` that the result repeats. */
   readonly remarks?: readonly Text[];
-  /** Those of `givesUp` that are no risk, such as where a change is saved. */
+  /** The `costs` that are no risk, such as where a change is saved. */
   readonly routineCosts?: readonly Text[];
-  /** Those of `givesUp` that the user has to accept explicitly, whatever a comparison shows. */
+  /** The `costs` that the user has to accept explicitly, whatever a comparison shows. */
   readonly losses?: readonly Text[];
 }
 
-/** Refused, because the evidence does not clearly show what would be right. */
+/** A refusal to repair, because the evidence does not clearly show what would be right. */
 export interface RepairRefusal {
   readonly kind: 'cannot';
   readonly why: Text;
   readonly next?: Text;
-  /** What the user can run instead (by-hand.ts). */
+  /** The steps that the user can run instead. */
   readonly manualSteps?: readonly ManualStep[] | undefined;
-  /** The same for a shell. Set by whoever has the topology, before the refusal is shown. */
+  /** The manual steps as shell commands. The caller that has the topology sets them before the refusal is shown. */
   readonly commands?: readonly string[];
 }
 
-/** Something that the user runs. Nodes are given by id. */
+/** A step that the user runs by hand. Nodes are given by id. */
 export type ManualStep =
   /** Scales up the StatefulSet of a node. */
   | { readonly kind: 'addPod'; readonly node: string }
@@ -77,12 +77,12 @@ export interface RepairStrategy {
   readonly label: Text;
 }
 
-/** Several ways are right, or the only one is too drastic to be taken unasked. */
+/** A choice for the user: several strategies are right, or the only one is too drastic to run without asking. */
 interface RepairChoice {
   readonly kind: 'choose';
   readonly question: Text;
   readonly strategies: readonly (RepairStrategy & { readonly plan: RepairPlan })[];
-  /** The way to take if nobody can be asked; undefined if only the user can decide. */
+  /** The strategy to use if nobody can be asked; undefined if only the user can decide. */
   readonly preferred?: RepairStrategy['name'];
 }
 
@@ -93,7 +93,7 @@ export function plansIn(planResult: RepairPlanResult): RepairPlan[] {
   return planResult.kind === 'repair' ? [planResult] : [];
 }
 
-/** Changes the plan of each way. If one is refused, all are. */
+/** Transforms the plan of each strategy. If one is refused, all are. */
 export function mapPlans(
   planResult: RepairPlanResult,
   transform: (plan: RepairPlan) => RepairPlan | RepairRefusal,
@@ -135,7 +135,7 @@ export const withRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairP
   remarks: [...(plan.remarks ?? []), ...remarks],
 });
 
-/** One sentence of each kind, where several steps give up the same. */
+/** Keeps one sentence of each kind, because several steps may have the same cost. */
 export const distinctByTextKey = (sentences: readonly Text[]): Text[] =>
   distinctBy(sentences, (sentence) => sentence.key);
 

@@ -33,16 +33,16 @@ export const NO_CONFIG_FILE_ERRORS: readonly string[] = ['ERR The server is runn
 interface BaseStep {
   readonly what: Text;
   readonly node: NodeRef;
-  /** Checked right before the step: why it must not run now; undefined if it may. */
+  /** Checked right before the step. Returns why the step must not run now, or undefined if it may. */
   readonly unless?: (latest: TopologySnapshot) => Text | undefined;
   /** Awaited after the step. */
   readonly until?: StepCondition;
-  /** Pause after that, ms. */
+  /** The delay after the step and its `until` condition. */
   readonly restMs?: number;
 }
 
 interface StepWithCommandLines extends BaseStep {
-  /** The commands that it sends, or that would do the same, for display. */
+  /** The commands that the step sends, or that would do the same, for display. */
   readonly shown: readonly string[];
 }
 
@@ -184,9 +184,9 @@ export interface SettleContainersStep extends StepWithCommandLines {
 }
 
 /**
- * `rebuild` creates the missing parts of a topology, and starts all its nodes. `release` sets back what was changed to hold
- * off a failover. `finishCreation` connects and checks the nodes of an interrupted creation. `finishChange` applies
- * an interrupted change again.
+ * `rebuild` creates the missing parts of a topology, and starts all its nodes. `release` restores the settings that
+ * were changed to hold off a failover. `finishCreation` connects and checks the nodes of an interrupted creation.
+ * `finishChange` applies an interrupted change again.
  */
 interface TopologyStep extends StepWithCommandLines {
   readonly kind: 'rebuild' | 'release' | 'finishCreation' | 'finishChange';

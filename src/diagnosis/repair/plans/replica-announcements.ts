@@ -20,7 +20,7 @@ import {
 } from './sentinels';
 import { type StepCondition, waitAfterLastStep } from './step-condition';
 
-/** Sentinels ask the master for its replicas every ten seconds, and the replica may need a full sync. ms */
+/** Sentinels ask the master for its replicas every ten seconds, and the replica may need a full sync. */
 const REPLICA_DISCOVERY_TIMEOUT_MS = 60_000;
 
 /** Why a node must not be made master again. Sentinels may have made it its own replica. */
@@ -46,7 +46,7 @@ const restoreMasterStep = (master: NodeSnapshot): CommandStep => ({
   unless: (latest) => whyNotRestoreMaster(master, latest),
 });
 
-/** A replica tells its address only when it connects. */
+/** A replica announces its address only when it connects, so the step also drops its link to the master. */
 function announceStep(node: NodeSnapshot, what: Text, settings: ConfigValues): CommandStep {
   const step = configSetStep(nodeRef(node), what, settings);
   return { ...step, commands: [...step.commands, ['CLIENT', 'KILL', 'TYPE', 'master']] };
@@ -122,7 +122,7 @@ export function planAnnouncePublishedPorts(
   return createRepairPlan(
     repair,
     [
-      // Their failovers never end, so these steps do not wait for that.
+      // The sentinels' failovers never end here, so these steps do not wait for them.
       ...views
         .flatMap(({ node, view }) => sentinelRemoveSteps(node, view.masterName))
         .map((step) => ({
@@ -130,7 +130,7 @@ export function planAnnouncePublishedPorts(
           unless: (latest: TopologySnapshot) => whyNotRestoreMaster(master, latest),
         })),
       restoreMasterStep(master),
-      // The master needs it after the next failover.
+      // The master needs these settings after the next failover, when it is a replica.
       ...[...replicas, ...(settingValueOf(master, 'replica-announce-ip') ? [] : [master])].map(
         announcePortStep,
       ),

@@ -112,8 +112,8 @@ interface Handover {
 }
 
 /**
- * The failovers that take one master off a machine, and make no other machine vital. Where the successor's machine has no room,
- * it passes on a master of its own first.
+ * Finds the failovers that take one master off a machine without making another machine vital. If the successor's
+ * machine has no room, one of that machine's masters fails over first.
  */
 function findHandoversOffMachine(
   machine: string,
@@ -315,7 +315,10 @@ function masterRefByCurrentName({ answer }: NodeSnapshot, master: NodeSnapshot):
   return isOnlyPortWrong ? { ...nodeRef(master), ip: masterHost } : undefined;
 }
 
-/** A replica saves what it is told into its owner's file, where an assigned address must not end up. Compose's get a patch. */
+/**
+ * The master under a name, if the replica saves its master's address into its owner's file, where an assigned IP
+ * address must not end up. Replicas from Compose get a patch instead.
+ */
 function masterRefByNameToSave(
   replica: NodeSnapshot,
   master: NodeSnapshot,

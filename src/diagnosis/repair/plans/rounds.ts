@@ -1,4 +1,6 @@
-/** What `repair` may do beyond the plans that it showed: join them, and go on with problems that turn up. */
+/**
+ * Rules for what `repair` may do beyond the plans that it showed: merge them, and continue with problems that turn up.
+ */
 import { isOwnersChoice } from '../../../core/model/rules/owners-choice';
 import { type Repair, type RepairKind, repairRemedy } from '../../../core/model/rules/remedy';
 import { type Finding, type RepairableFinding, repairableFindings } from '../../../core/model/rules/rule';
@@ -17,7 +19,10 @@ const PER_NODE_REPAIRS: readonly RepairKind[] = [
   'repoint',
 ];
 
-/** Equal for repairs that differ only in their nodes; undefined for one that cannot be joined with another. */
+/**
+ * A key that is equal for repairs that differ only in their nodes; undefined for a repair that cannot be merged with
+ * another.
+ */
 export function repairMergeKey(repair: Repair): string | undefined {
   return PER_NODE_REPAIRS.includes(repair.kind)
     ? JSON.stringify({ ...repair, nodes: [], replicas: [] })
@@ -25,8 +30,8 @@ export function repairMergeKey(repair: Repair): string | undefined {
 }
 
 /**
- * What is repaired without being named: the repairable findings but for the owner's choices, and those of their symptoms that
- * need the same repair on another node.
+ * The findings that are repaired when none is named: the repairable ones except the owner's choices, and those of their
+ * symptoms that need the same repair on another node.
  */
 export function findingsToRepair(allFindings: readonly Finding[]): RepairableFinding[] {
   const findings = allFindings.filter((finding) => !isOwnersChoice(finding));
@@ -43,7 +48,7 @@ export function findingsToRepair(allFindings: readonly Finding[]): RepairableFin
   );
 }
 
-/** One repair for the nodes of all. They must have the same {@link repairMergeKey}. */
+/** Merges repairs into one for all their nodes. They must have the same {@link repairMergeKey}. */
 export function mergeRepairs(first: Repair, others: readonly Repair[]): Repair {
   const ids = [...new Set([first, ...others].flatMap(nodeIdsOf))];
   if ('replicas' in first) return { ...first, replicas: ids };
@@ -66,9 +71,10 @@ const NON_DISRUPTIVE_STEPS: readonly RepairStep['kind'][] = [
 ];
 
 /**
- * Why a plan that nobody has seen must not run; undefined if it may. Whatever a plan gives up counts, unless it is
- * marked as routine, so a cost that a planner adds later stops it too.
- * @param agreedPlans the plans that the user agreed to. A cost that one of them named is not new, but a loss of data always is
+ * Returns why a plan that nobody has seen must not run, or undefined if it may. Every cost of a plan counts unless it
+ * is marked as routine, so a cost that a planner adds later stops it too.
+ * @param agreedPlans the plans that the user agreed to. A cost that one of them named is not new, but a loss of data
+ * always is
  */
 export function findNewRisk(plan: RepairPlan, agreedPlans: readonly RepairPlan[]): Text | undefined {
   const { costs, routineCosts = [], overwrites = [], replicasLosingKeys = [], steps, repair } = plan;
@@ -128,7 +134,10 @@ export function isCoveredByPlans(plan: RepairPlan, confirmedPlans: readonly Repa
   );
 }
 
-/** Equal before and after a round that has changed nothing. A finding whose repair has become smaller is progress. */
+/**
+ * A fingerprint that is equal before and after a round that has changed nothing. A finding whose repair has become
+ * smaller counts as progress.
+ */
 export const findingsFingerprint = (findings: readonly Finding[]): string =>
   findings
     .map(({ id, remedy }) => `${id} ${remedy.kind === 'action' ? JSON.stringify(remedy.repair) : ''}`)

@@ -34,7 +34,7 @@ import { type StepCondition, waitAfterLastStep } from './step-condition';
 
 /**
  * Makes these sentinels forget what they monitor and monitor the current master instead. All forget before the first is
- * told again, because one that still has the old view, with its higher epoch, would pass it on to the others.
+ * configured again, because one that still has the old view, with its higher epoch, would pass it on to the others.
  */
 export function planMonitorMaster(
   repair: RepairOf<'monitorMaster'>,
@@ -104,7 +104,10 @@ export const describeSettingsReset = (masterName: string): Text =>
     masterName,
   );
 
-/** Sentinels that announce names go on doing so. The others may not resolve names, even if the replicas use one. */
+/**
+ * Sentinels that announce hostnames keep doing so. The others may be unable to resolve names, even if the replicas use
+ * one.
+ */
 function masterRefToMonitor(snapshot: TopologySnapshot, master: NodeSnapshot): NodeRef {
   const masterRef = reachableMasterRef(snapshot, master);
   const hostnameViews = snapshot.nodes.flatMap(viewsWithHostname);
@@ -197,7 +200,7 @@ export const sentinelResetStep = (sentinel: NodeSnapshot, masterName: string): C
   commands: [sentinelResetCommand(masterName)],
 });
 
-/** Recommended pause between two sentinels (Redis documentation, "Adding or removing Sentinels"). ms */
+/** The recommended pause between the resets of two sentinels (Redis documentation, "Adding or removing Sentinels"). */
 const RESET_INTERVAL_MS = 30_000;
 
 /** Resets one sentinel after another, waiting each time until it has rediscovered all live replicas and sentinels. */
@@ -245,7 +248,7 @@ function findResetObstacle(snapshot: TopologySnapshot, masterName: string): Text
   return undefined;
 }
 
-/** What a running sentinel knows but could not save. */
+/** The state that a running sentinel has in memory but could not save. */
 interface UnsavedSentinelState {
   readonly myId: string;
   readonly views: readonly SentinelView[];
@@ -306,12 +309,12 @@ function withCurrentMaster(line: string, views: ReadonlyMap<string, SentinelView
   return `sentinel monitor ${view.masterName} ${keepsName ? host : view.masterIp} ${view.masterPort} ${view.quorum}`;
 }
 
-/** Sentinels send INFO to the master every 10 s and hello messages every 2 s. ms */
+/** Sentinels send INFO to the master every 10 s and hello messages every 2 s. */
 const DISCOVERY_TIMEOUT_MS = 40_000;
 
 /**
- * Met once a sentinel monitors the master at this address and knows its replicas and the other sentinels. Those that
- * another fault keeps it from are not waited for: the check of the result reports them.
+ * Met once a sentinel monitors the master at this address and knows its replicas and the other sentinels. It does not
+ * wait for nodes that the sentinel cannot reach because of another problem: the check of the result reports them.
  */
 function sentinelKnowsAllNodes(
   sentinel: NodeSnapshot,
@@ -414,7 +417,7 @@ function findWrongPromotionRisk(
 
 type SentinelSettingRepair = RepairOf<'setQuorum' | 'setSentinelTimes' | 'setSentinelPassword'>;
 
-/** A sentinel reports a changed setting immediately, and we ask every second. ms */
+/** A sentinel reports a changed setting immediately, and we poll every second. */
 const SETTING_TIMEOUT_MS = 10_000;
 
 /** Before Redis 7.0, a sentinel logs in with a new password only when it connects again, which a reset makes it do. */

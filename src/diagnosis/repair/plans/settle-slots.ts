@@ -15,7 +15,7 @@ import { epochSteps } from './epochs';
 import type { RepairStep } from './repair-step';
 import type { StepCondition } from './step-condition';
 
-/** Gossip spreads a new owner within a second or two, longer on a busy machine. ms */
+/** Gossip spreads a new owner within a second or two, or longer on a busy machine. */
 const GOSSIP_TIMEOUT_MS = 30_000;
 
 /**
@@ -228,8 +228,8 @@ const setStableCommands = (slots: Iterable<number>): RedisCommand[] =>
   [...slots].map((slot) => ['CLUSTER', 'SETSLOT', String(slot), 'STABLE']);
 
 /**
- * Sends commands as a transaction, so that no node sees a state in between. Not for SETSLOT: in a transaction, it
- * crashes Valkey 8.1 and 9.1 masters that have replicas.
+ * Wraps commands in a transaction, so that no node sees a state in between. Do not use it for SETSLOT: in a
+ * transaction, that crashes Valkey 8.1 and 9.1 masters that have replicas.
  */
 const inTransaction = (commands: readonly RedisCommand[]): RedisCommand[] =>
   commands.length < 2 ? [...commands] : [['MULTI'], ...commands, ['EXEC']];

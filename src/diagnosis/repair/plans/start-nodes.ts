@@ -21,7 +21,7 @@ import { nodeResponds } from './step-condition';
 /**
  * Starts stopped nodes, or unpauses paused ones. A master that would come back with less data than its replicas would
  * make them discard theirs, so one of them is promoted first.
- * @param outdatedNodeIds ids of the stopped nodes whose files lack recent writes
+ * @param outdatedNodeIds the stopped nodes whose files lack recent writes
  */
 export function planStartNodes(
   repair: RepairOf<'startNodes' | 'unpauseNodes'>,
@@ -104,7 +104,7 @@ function planDemotion(node: NodeSnapshot, snapshot: TopologySnapshot): Demotion 
   if (snapshot.shape !== 'replication') return { node, steps, costs };
   const followNewMaster: RepairStep = {
     ...replicaOfStep(node, promotion.to),
-    // Without a configuration file, it starts as a master, and clients may have written to it since.
+    // Without a configuration file, the node starts as a master, and clients may have written to it since.
     unless: (latest) => whyFollowingLosesData(node.id, newMaster.id, latest),
   };
   return {

@@ -23,7 +23,8 @@ export class StrategyNeeded extends Failure {
 }
 
 /**
- * The plan for a caller that cannot be asked, or why there is none. A repair with a single way needs no strategy.
+ * Returns the plan for a caller that cannot be asked, or why there is none. A repair with a single plan needs no
+ * strategy.
  * @throws Failure if no repair has a strategy of that name
  */
 export function chooseStrategy(planResult: RepairPlanResult, choice: StrategyChoice): RepairPlan | Failure {

@@ -15,7 +15,7 @@ import { wasObserved } from '../../programs/program-impact';
 import { type DrillDeadline, steadyWaitEnd } from '../deadline';
 import type { DrillTimes } from './drill-programs';
 
-/** Time for a program that has begun to work to open its other connections, ms. */
+/** The time for a program that has begun to work to open its other connections. */
 const CONNECTION_GRACE_MS = 2000;
 
 /** How long a program may take to send its first command, unless the whole drill has a time limit. ms */
@@ -26,7 +26,9 @@ export const firstCommandTimeoutMs = (deadline: DrillDeadline | undefined): numb
 interface ProgramDestination {
   readonly monitor: Application['monitor'];
   readonly topology: TopologySnapshot;
-  /** What passes through us, if the program was given such addresses. It may still dial the nodes. */
+  /**
+   * The traffic that passes through us, if the program was given such addresses. The program may still dial the nodes.
+   */
   readonly traffic: TrafficLog | undefined;
 }
 
@@ -56,7 +58,7 @@ export function connectionsInBaseline({ listedPrograms }: ProgramBaseline, progr
   return listedPrograms.filter(isSameProgram).reduce((sum, one) => sum + connectionCount(one), 0);
 }
 
-/** Whether a program has connected since `before`. Without `traffic`, only connections that are still open show. */
+/** Whether a program has connected since the baseline. Without `traffic`, only connections that are still open show. */
 export async function hasProgramConnected(baseline: ProgramBaseline): Promise<boolean> {
   const current = await readProgramBaseline(baseline);
   return (

@@ -14,7 +14,7 @@ type EnvVariables = Readonly<Record<string, string>>;
 const JAVA_COMMAND_PATTERN = /^(?:javaw?|mvnw?|gradlew?)\b/i;
 const CONTAINER_COMMAND_PATTERN = /^(?:docker|podman)\b/i;
 
-/** Never the URL itself, which may hold a password. */
+/** The text never has the URL itself, which may hold a password. */
 function describeAddress(variables: EnvVariables): Text {
   const { REDIS_HOST = '', REDIS_PORT, REDIS_SENTINELS, REDIS_SENTINEL_MASTER = '' } = variables;
   const address = formatHostPort({ host: REDIS_HOST, port: Number(REDIS_PORT) });
@@ -45,8 +45,9 @@ function describeContainerAddress({ REDIS_CONTAINER_URL }: EnvVariables): Text {
 }
 
 /**
- * Tells a program that has not connected where to do so.
- * @param command its label @param variables those that it was started with
+ * Says where a program that has not connected should do so.
+ * @param command the program's label
+ * @param variables the variables that it was started with
  */
 export function connectionHint(command: string, variables: EnvVariables): Text {
   const addressHint = describeAddress(variables);
@@ -58,14 +59,14 @@ export function connectionHint(command: string, variables: EnvVariables): Text {
   return (extraHint && joinTexts([addressHint, extraHint], ' ')) || addressHint;
 }
 
-/** Most programs have connected by then, and the user has not yet waited long. ms */
+/** Most programs have connected by then, and the user has not yet waited long. */
 const HINT_DELAY_MS = 7000;
 
 /** How to help a program that does not connect. */
 export interface ConnectionHelp {
-  /** What to call it. */
+  /** The program's label. */
   readonly command: string;
-  /** Where it has to connect. Never rejects. */
+  /** Says where the program has to connect. Never rejects. */
   hint(): Promise<Text>;
   /** Tells the user something while the drill goes on. */
   warn(what: Text): void;
@@ -112,7 +113,7 @@ export async function withConnectionHint<T>(
 
 const POLL_INTERVAL_MS = 500;
 
-/** A cluster client has long followed a redirection after this many looks. */
+/** A cluster client has long followed a redirection after this many polls. */
 const POLLS_UNTIL_CERTAIN = 4;
 
 const CLUSTER_CLIENT_ADVICE = text(
@@ -123,7 +124,7 @@ const CLUSTER_CLIENT_ADVICE = text(
 /** Notices a starting program that talks to a cluster as if it were one server. */
 export class NonClusterClientDetector {
   readonly #detection = new AbortController();
-  /** Aborted once that is certain. */
+  /** Aborted once it is certain that the program ignores redirections. */
   readonly detected: AbortSignal = this.#detection.signal;
   #timer: NodeJS.Timeout | undefined;
   #countAtStart = 0;

@@ -92,7 +92,7 @@ export class ForwardedPrograms implements DrillObserver {
 /** An endpoint whose programs a drill is to judge. */
 export interface DrilledEndpoint {
   readonly endpoint: MasterEndpoint;
-  /** For this drill only. */
+  /** The handling of old connections, for this drill only. */
   readonly oldConnections?: OldConnectionsMode;
   /** Aborted when the program has exited, so that there is nothing to wait for. */
   readonly exited?: AbortSignal;
@@ -127,11 +127,11 @@ export class EndpointPrograms extends ForwardedPrograms {
 /** The user's programs during a drill, as the nodes list them. */
 class SampledPrograms extends ProgramObserver implements DrillObserver {
   readonly stableMs = RECOVERY_STABLE_DURATION_MS;
-  /** Those that the fault affects. */
+  /** The masters that the fault affects. */
   readonly #masters: readonly NodeSnapshot[];
   #faultAt: number | undefined;
 
-  /** @param names those of the programs to judge; all if omitted */
+  /** @param names the names of the programs to judge; all if omitted */
   constructor(
     monitor: ServerAccess,
     { id, nodes }: TopologySnapshot,
@@ -174,11 +174,11 @@ class SampledPrograms extends ProgramObserver implements DrillObserver {
   }
 }
 
-/** What a drill is told about the user's programs, beyond what the nodes say. */
+/** The sources of facts about the user's programs that a drill has besides the nodes. */
 export type DrilledPrograms =
   | DrilledEndpoint
   | {
-      /** What passes the forwarders of the nodes, if there are any. */
+      /** The traffic that passes the forwarders of the nodes, if there are any. */
       readonly traffic?: TrafficLog | undefined;
       /** Aborted when the program has exited, so that there is nothing to wait for. */
       readonly exited?: AbortSignal;

@@ -27,25 +27,25 @@ import type { DrilledEndpoint, DrilledPrograms } from './drill-observers';
 import { markStillRunning } from './program-figures';
 import { RequestLoad, type RequestLoadOptions } from './request-load';
 
-/** How long an offered URL may take to answer. Its server has said that it listens. ms */
+/** How long an offered URL may take to answer. Its server has said that it listens. */
 const OFFERED_URL_TIMEOUT_MS = 10_000;
 
 /** A program that is started for a drill. */
 export interface ProgramToDrill extends ConnectionHelp {
-  /** Starts it with the addresses of `front`. @throws Failure */
+  /** Starts the program with the addresses of `proxy`. @throws Failure */
   start(): Promise<BackgroundProgram>;
-  /** What it is told to connect to instead of the nodes, if anything. */
+  /** The endpoint or forwarders that the program is told to connect to instead of the nodes, if any. */
   readonly proxy: DrilledEndpoint | ForwardedAccess | undefined;
-  /** The title of its framework in the catalog, if the user has told us. */
+  /** The title of the program's framework in the catalog, if the user has told us. */
   readonly builtWith?: string | undefined;
-  /** Where it gets requests, if it is a web server. */
+  /** The URL at which the program gets requests, if it is a web server. */
   readonly url: URL | undefined;
   readonly requestOptions?: RequestLoadOptions;
   /** How to give a URL, for a program that does nothing without one. */
   readonly urlAdvice: Text;
   /** Asks for a URL while a program without one is idle. Undefined: go on waiting. @param until withdraws the question */
   offerUrl?(until: AbortSignal): Promise<URL | undefined>;
-  /** Called if it does not get to work. @param isIdle false if it has exited, or cannot use a cluster */
+  /** Called if the program does not get to work. @param isIdle false if it has exited, or cannot use a cluster */
   noteUnusable?(isIdle: boolean): void;
 }
 
@@ -54,12 +54,12 @@ export type ProgramWork = OperationContext & Pick<DrillWork, 'deadline' | 'watch
 /** A program that works with a topology. No fault may begin before it is steady. */
 interface WorkingProgram extends StartingProgram {
   readonly through: DrilledPrograms;
-  /** Waits for its last requests, and says how it is doing. */
+  /** Waits for the program's last requests, and adds its state to a result. */
   readonly finish: AddProgramRun;
 }
 
 /**
- * Starts a program, calls `act` once it works with the topology, and then stops it, however that ends.
+ * Starts a program, calls `use` once it works with the topology, and then stops it, however that ends.
  * @throws Failure, Cancelled
  */
 export async function withWorkingProgram<T>(
@@ -133,7 +133,7 @@ export async function withWorkingProgram<T>(
     const starting = await withConnectionHint(waiting, program, isConnected, work.signal);
     detector.noteWorking();
     const steady = starting.steady.catch(explainExit).finally(() => detector.stop());
-    // It may reject before `act` awaits it, or after `act` has failed for a reason of its own.
+    // The promise may reject before `use` awaits it, or after `use` has failed for a reason of its own.
     steady.catch(() => {});
     const through = isEndpoint ? { ...proxy, exited } : { traffic, exited };
     const result = await use({ steady, finish, through });
@@ -141,7 +141,7 @@ export async function withWorkingProgram<T>(
     if (wasCanceled) throw new Cancelled();
     return result;
   } finally {
-    // Before it is stopped, which would look like an exit of its own.
+    // This comes before the program is stopped, which would look like an exit of its own.
     if (unusable) program.noteUnusable?.(unusable.isIdle);
     detector.stop();
     load?.stop();

@@ -18,20 +18,20 @@ import { DRILL_CLEANUP_DURATION_MS, type DrillDeadline, latestFaultEnd, steadyWa
 import { PRE_FAULT_DURATION_MS } from '../drill-result';
 import type { DrillPlan } from '../plan-drill';
 
-/** The recovery itself may close connections, so programs get this long afterwards even without a hold. ms */
+/** The recovery itself may close connections, so programs get this long afterwards even without a hold. */
 const RETURN_GRACE_MS = 4000;
-/** How long a drill waits for a program that is connected but not yet seen to work, ms. */
+/** How long a drill waits for a program that is connected but not yet seen to work. */
 const IDLE_TIMEOUT_MS = 3000;
 
 const WATCHING_STATUS = text('Watching for slow jobs');
 
-/** A planned failover has no fault. */
+/** The parts of a plan that the observers need. A planned failover has no fault. */
 export type WatchedFault = Pick<DrillPlan, 'victim' | 'holdMs'> &
   Partial<Pick<DrillPlan, 'fault' | 'rescue'>>;
 
 /** One way to see what programs do during a drill. */
 export interface DrillObserver {
-  /** How long programs must seem to work before it can be sure, ms. */
+  /** How long programs must seem to work before the observer can be sure, ms. */
   readonly stableMs: number;
   /** Whether it has seen a replica take over. */
   readonly hasFailedOver: boolean;
@@ -45,7 +45,9 @@ export interface DrillObserver {
   beforeUndoing(hadTimeToMove: boolean): void;
   /** Asks the servers for what the traffic does not show. */
   beforeJudging?(): Promise<void>;
-  /** @param countsShortPauses whether a short pause should count as a break, because there is time to wait for its end */
+  /**
+   * @param countsShortPauses whether a short pause should count as a break, because there is time to wait for its end
+   */
   evidence(countsShortPauses: boolean): ProgramEvidence[];
   positions(): ProgramPosition[];
   stop(): void;
@@ -82,7 +84,7 @@ export class DrillProgramWatcher {
   #hasHoldBegun = false;
   /** Whether programs have had their time to move. */
   #hadTimeToMove = false;
-  /** Those that had not moved when the fault had to be undone early. Their return proves nothing. */
+  /** The programs that had not moved when the fault had to be undone early. Their return proves nothing. */
   #releasedEarly: readonly ProgramEvidence[] = [];
 
   constructor(observer: DrillObserver, plan: WatchedFault, options: WatchOptions = {}) {
@@ -124,7 +126,7 @@ export class DrillProgramWatcher {
   /**
    * @param faultAt when the fault began, ms since 1970
    * @param heldMs how long ago a replica took over
-   * @returns for whom the fault has to go on; undefined if it can end
+   * @returns a status that says for which programs the fault has to go on; undefined if it can end
    */
   describePending(faultAt: number, heldMs: number): Text | undefined {
     const { deadline, exited, watchMs = 0 } = this.#options;
@@ -182,7 +184,7 @@ export class DrillProgramWatcher {
           const impact = withFrameworkTitle(
             judgeProgram(program, { at: faultAt, until, lossy: mastersWithLoss }),
           );
-          // One that had all its time to come back has failed, whatever a longer hold would have shown.
+          // A program that had all its time to come back has failed, whatever a longer hold would have shown.
           const isCutShort =
             isAmong(unsettled, program, allEvidence) ||
             (isAmong(this.#releasedEarly, program, allEvidence) && impact.outcome !== 'gone');

@@ -11,14 +11,14 @@ import {
 } from '../../programs/program-impact';
 import { summarizePrograms } from '../../programs/programs-outcome';
 
-/** A request that takes this long is slow. ms */
+/** A request that takes this long is slow. */
 export const REQUEST_LATENCY_TOLERANCE_MS = 1000;
 
 /** Notes on a program that this run started whether the run is still going, so that its advice does not guess. */
 export const markStillRunning = (program: ProgramImpact, { command, exitCode }: ProgramRun): ProgramImpact =>
   exitCode === undefined ? { ...program, stillRunning: command } : { ...program, hasExited: true };
 
-/** What went wrong with a program beside its commands, in whole sentences. */
+/** The problems of a program besides its commands, in whole sentences. */
 const runProblems = ({ command, exitCode, requests }: ProgramRun): Text[] => [
   ...(exitCode === undefined ? [] : [text('{0} exited with code {1}.', command, exitCode)]),
   ...(requests?.summary.recovered === false
@@ -26,7 +26,7 @@ const runProblems = ({ command, exitCode, requests }: ProgramRun): Text[] => [
     : []),
 ];
 
-/** What happened to the user's programs, the bad news first. */
+/** Describes what happened to the user's programs, the bad news first. */
 export function headlineSentences(programs: readonly ProgramImpact[], run: ProgramRun | undefined): Text[] {
   const problems = run ? runProblems(run) : [];
   return programs.some((one) => programVerdict(one) === 'failed')

@@ -15,20 +15,20 @@ const TOO_MANY_REQUESTS = 429;
 
 /** How a URL is called. */
 export interface RequestLoadOptions {
-  /** Their values may be secrets. */
+  /** The headers' values may be secrets. */
   readonly headers?: readonly (readonly [name: string, value: string])[] | undefined;
   readonly perSecond?: number | undefined;
   /** Statuses of 400 and above that count as answers. */
   readonly accepted?: readonly number[] | undefined;
 }
 
-/** A request that takes this long has failed. ms */
+/** A request that takes this long has failed. */
 const REQUEST_TIMEOUT_MS = 10_000;
 
 /** A server works again once this many requests in a row were answered in time. */
 const GOOD_REQUESTS_TO_RECOVER = 4;
 
-/** What an early demotion of the old master takes from a server's time to recover. ms */
+/** The time that an early demotion of the old master takes from a server's time to recover. */
 const EARLY_DEMOTION_GRACE_MS = 10_000;
 
 /** Undefined unless it is an http or https URL without a login. */
@@ -42,7 +42,7 @@ export interface FinishedRequest {
   readonly sentAt: number;
   readonly endedAt: number;
   readonly error: string | undefined;
-  /** Set if it was turned away by a rate limit, which our own requests have used up. */
+  /** Set if the request was turned away by a rate limit, which our own requests have used up. */
   readonly isLimited?: boolean;
 }
 
@@ -81,7 +81,7 @@ export function failedUntil(requests: readonly FinishedRequest[], undoneAt: numb
   return firstBad !== undefined && !requests.some(isAnswered);
 }
 
-/** The end of a drill, in which missing work was waited for. ms */
+/** The length of the end of a drill, in which missing work was waited for. */
 const FINAL_PHASE_DURATION_MS = 5000;
 
 /** A limit that lets most requests through, or that has been lifted, explains no missing work. */
@@ -135,8 +135,8 @@ export class RequestLoad {
   /**
    * Sends enough further requests to show a recovery, and waits for the answers.
    * @param since earlier requests do not count, ms since 1970
-   * @param earlyRecoverySignal given if the topology has recovered early, and out of the server's sight. The latest requests are then
-   *   proof enough. If they are not, the server gets the time that was saved, unless this is aborted
+   * @param earlyRecoverySignal given if the topology has recovered early, and out of the server's sight. The latest
+   * requests are then proof enough. If they are not, the server gets the time that was saved, unless this is aborted
    * @param hungUntil when the fault was undone, if a program had not moved by then, ms since 1970
    */
   async finish(since: number, earlyRecoverySignal?: AbortSignal, hungUntil?: number): Promise<RequestReport> {

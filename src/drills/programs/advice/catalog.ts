@@ -57,11 +57,14 @@ export const CLIENT_LIBRARIES: readonly ClientLibrary[] = [
   STACK_EXCHANGE,
 ];
 
-/** What a program is built with. Old servers and many libraries do not tell, and its advice is then general. */
+/**
+ * The library and framework of a program. Old servers and many libraries do not report them, and the advice is then
+ * general.
+ */
 export interface RecognizedStack {
   readonly library: ClientLibrary | undefined;
   readonly framework: Framework | undefined;
-  /** Frameworks that it may be instead, because their traffic looks the same. */
+  /** Frameworks that the program may use instead, because their traffic looks the same. */
   readonly lookalikes: readonly Framework[];
 }
 

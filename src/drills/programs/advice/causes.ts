@@ -31,7 +31,8 @@ export function findClientFixes(client: AdvisedClient): AdviceStep[] {
   if (code === 'READONLY' || code === 'MOVED')
     return [...generalFixes, ...crashFixes(client), ...wrongNodeFixes(client)];
   const masterFixes = oldMasterFixes(client);
-  // The advice of `forgottenState` is a guess. If there is code for a certain cause, the guess is shown only as a detail.
+  // The advice of `connectionStateFixes` is a guess. If there is code for a certain cause, the guess is shown only as a
+  // detail.
   const isDetail = masterFixes.some(({ line }) => line);
   return [
     ...generalFixes,
@@ -217,7 +218,7 @@ function disconnectionFix({ program: { via, stillRunning }, library }: AdvisedCl
   };
 }
 
-/** Which commands a program lost, so that heartbeats can be told from jobs. */
+/** Lists the commands that a program lost, so that heartbeats can be told from jobs. */
 function lostCommandFixes({ lostCommands = [] }: ProgramImpact): AdviceStep[] {
   const lost = joinTexts(
     lostCommands

@@ -2,7 +2,7 @@ import type { ClientWork, ProgramImpact } from '../../../core/model/observed/pro
 import type { Shape } from '../../../core/model/spec';
 import type { ClientLibrary } from '../../../topologies/connection-code/libraries/client-library';
 
-/** What advice is about: a program with the work of one of its clients, on a topology of some shape. */
+/** The subject of advice: a program with the work of one of its clients, on a topology of some shape. */
 export interface AdvisedClient {
   readonly program: ProgramImpact;
   readonly library: ClientLibrary | undefined;
@@ -11,7 +11,7 @@ export interface AdvisedClient {
 
 /**
  * A process may use several client libraries, of which only one has failed.
- * @returns the program once for each of those that failed, with only the work of that one
+ * @returns a copy of the program for each library that failed, with only that library's work
  */
 export function splitByFailedClient(program: ProgramImpact): ProgramImpact[] {
   const { clients = [] } = program;
@@ -44,7 +44,7 @@ function narrowToClient(client: ClientWork, program: ProgramImpact): ProgramImpa
   };
 }
 
-/** The longest time for which one of its blocking commands asked to wait; 0 if none has a limit. */
+/** The longest time for which one of a program's blocking commands asked to wait; 0 if none has a limit. */
 export function longestWaitSeconds({ clients = [], waited = [] }: ProgramImpact): number {
   const waits = [
     ...clients.map(({ longestWaitMs }) => longestWaitMs),
@@ -53,7 +53,7 @@ export function longestWaitSeconds({ clients = [], waited = [] }: ProgramImpact)
   return Math.ceil(Math.max(0, ...waits.filter((ms) => ms !== undefined)) / 1000);
 }
 
-/** Its blocking commands that wait without a limit. No timeout is longer than that. */
+/** A program's blocking commands that wait without a limit. No timeout can outlast them. */
 export const endlessWaits = ({ clients = [], waited = [] }: ProgramImpact): string[] => [
   ...new Set([
     ...waited.flatMap(({ work, blockMs }) => (blockMs === 0 && work) || []),

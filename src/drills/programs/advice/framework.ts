@@ -30,13 +30,19 @@ export interface FrameworkSetting {
  * itself.
  */
 export interface Framework extends CatalogEntry {
-  /** The client that it uses, if that does not introduce itself. */
+  /** The client library that the framework uses, if that library does not report its name. */
   readonly client?: ClientLibrary;
-  /** If the program creates that client itself: which one it is. The client's code then serves where `cures` has none. */
+  /**
+   * Says which client to change, if the program creates the client itself. The client's code is then advised where
+   * `cures` has none.
+   */
   readonly clientInstruction?: Text;
-  /** Traffic that may be its own, or that of its plain client. Such a program gets the advice for both. */
+  /** Traffic that may come from the framework or from its plain client. Such a program gets the advice for both. */
   readonly ambiguousMatch?: Pick<CatalogEntry, 'libNamePattern' | 'extraPatterns'>;
-  /** If another library has the same signs: a command that only this one sends. Without it, it is only a lookalike. */
+  /**
+   * A command that only this framework sends, if another library has the same signs. A program that does not send it
+   * only gets this framework as a lookalike.
+   */
   readonly uniqueCommand?: RegExp;
   /** Whether its cures for a silent master also serve its subscriptions. */
   readonly curesSubscriptions?: boolean;
@@ -53,7 +59,7 @@ export function frameworkFixes(
     const steps = [(failure && framework.cures[failure]) ?? []].flat();
     return steps.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
   };
-  /** Under which failure the framework lists the cure for one of its client's. */
+  /** The failure under which the framework lists the cure for a fix of its client. */
   const frameworkFailureOf = ({ failure }: AdviceStep): FailureKind | undefined => {
     const isPartOfSilence =
       failure === 'blocking' || (failure === 'subscription' && framework.curesSubscriptions);

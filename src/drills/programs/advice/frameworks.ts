@@ -151,7 +151,7 @@ export const CELERY: Framework = {
   cures: { silentEndpoint: CELERY_NO_CURE, silentSentinel: CELERY_NO_CURE, stopped: CELERY_RETRY_SETTING },
 };
 
-/** RQ waits 15 s less than this for a job, and sets its own socket timeout 10 s above that wait. */
+/** RQ waits for a job 15 s less than the worker's TTL, and sets its own socket timeout 10 s above that wait. */
 const RQ_WORKER_COMMAND = 'while true; do rq worker --worker-ttl 16; sleep 1; done';
 
 const RQ_WORKER_INSTRUCTION = text(
@@ -160,7 +160,9 @@ const RQ_WORKER_INSTRUCTION = text(
 
 const RQ_RESTART_SETTING = { how: RQ_WORKER_INSTRUCTION, line: () => RQ_WORKER_COMMAND };
 
-/** A job runs in a process with a connection of its own. That one times out first, and then the worker's. */
+/**
+ * A job runs in a process with a connection of its own. The job's connection times out first, and then the worker's.
+ */
 const RQ_TIMEOUT_SETTING = {
   how: text(
     '{0} During a job, the worker needs two timeouts to recover, so drill it with {1}.',

@@ -20,20 +20,20 @@ import { clientOnlyRemarks, indirectFixes, keyPrefixRemarks } from './unknown-fr
 /** What to change in a program. */
 export interface ProgramAdvice {
   readonly what: Text;
-  /** The same for a short report, in which it follows the program's other advice. Undefined for a detail. */
+  /** The text for a short report, in which it follows the program's other advice. Undefined for a detail. */
   readonly brief: Text | undefined;
   /** The code to copy, if the program's library is known and has some. It may have several lines. */
   readonly code: readonly { readonly library: string; readonly line: string }[];
 }
 
-/** A fix with all that has to be said about its code. */
+/** A fix with the sentences that accompany its code. */
 interface ProgramAdviceStep extends Pick<AdviceStep, 'why' | 'line' | 'isDetail'> {
   readonly sentences: readonly Text[];
   /** The title of the library or framework that the code is for. */
   readonly title?: string | undefined;
 }
 
-/** What fixes the failures of one program. */
+/** Returns the advice that fixes the failures of one program. */
 export function adviceForProgram(
   program: ProgramImpact,
   shape: Shape,
@@ -74,7 +74,7 @@ export function adviceStepsFor(
   const fixes = findClientFixes(client);
   const alternatives = lookalikes.flatMap((lookalike) => {
     const { settings } = frameworkFixes(lookalike, fixes, client);
-    // What follows its code says what that code does not cure.
+    // The steps after the framework's code say what that code does not cure.
     const firstCodeIndex = settings.findIndex(({ line }) => line);
     const steps =
       firstCodeIndex < 0 ? [] : settings.slice(firstCodeIndex).filter(({ line, why }) => line || !why);
@@ -118,7 +118,7 @@ const frameworkStep = (fix: AdviceStep, framework: Framework): ProgramAdviceStep
 function stepsWithoutFramework(fixes: readonly AdviceStep[], client: AdvisedClient): ProgramAdviceStep[] {
   const { program, library } = client;
   const indirect = indirectFixes(fixes, client);
-  // They replace only the option, which comes first. Further code is needed either way.
+  // The indirect fixes replace only the option, which comes first. Further code is needed either way.
   const [, secondCodeFix] = fixes.filter(({ line }) => line);
   const insertIndex = secondCodeFix ? fixes.indexOf(secondCodeFix) : fixes.length;
   const steps = clientSteps(
@@ -175,7 +175,7 @@ const untestedRemarks = ({ failure }: AdviceStep, { title, tested }: CatalogEntr
 const compareDetailsLast = (a: ProgramAdvice, b: ProgramAdvice): number =>
   Number(!a.brief) - Number(!b.brief);
 
-/** What fixes the failures of all programs, and how to tell the programs apart. */
+/** Returns the advice that fixes the failures of all programs, and says how to tell the programs apart. */
 export function adviceForPrograms(programs: readonly ProgramImpact[], shape: Shape): ProgramAdvice[] {
   const unnamed = programs.filter(isUnnamedProgram);
   const nameOptions = new Set(unnamed.map((one) => recognizeStack(one).library?.name ?? 'CLIENT SETNAME'));
@@ -203,6 +203,6 @@ export function adviceForPrograms(programs: readonly ProgramImpact[], shape: Sha
   ];
 }
 
-/** Advice as lines of plain text. */
+/** The code of a piece of advice, as lines of plain text. */
 export const adviceCodeLines = ({ code }: ProgramAdvice): string[] =>
   code.flatMap(({ line }) => line.split('\n'));

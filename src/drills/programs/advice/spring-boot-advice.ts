@@ -29,7 +29,7 @@ const ADD_BEAN_INSTRUCTION = text('Add this bean, which reopens all connections,
 
 /** @param lines for Lettuce. The timeout is always among them: without it, Lettuce waits 60 s for a frozen node */
 const propertiesSetting = (...lines: string[]): FrameworkSetting => ({
-  // Older versions ignore read-from without a word.
+  // Older versions silently ignore read-from.
   how: lines.includes(LETTUCE.leaveOldMaster.sentinel)
     ? text('Set this in application.properties. Before Boot 3.5, or in your own factory, call readFrom.')
     : text('Set this in application.properties, or in your own factory bean.'),

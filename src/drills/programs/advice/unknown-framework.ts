@@ -10,7 +10,7 @@ export function indirectFixes(
   fixes: readonly AdviceStep[],
   { program, library }: AdvisedClient,
 ): AdviceStep[] {
-  // They all connect to one address, and must not replace a client for sentinels or a cluster.
+  // These forms all connect to one address, and must not replace a client for sentinels or a cluster.
   if (program.via !== 'endpoint') return [];
   return (library?.indirectOptions ?? []).flatMap(({ optionPattern, how, line }) => {
     const option = fixes.find((fix) => fix.line && optionPattern.test(fix.line));

@@ -8,15 +8,15 @@ import { MAX_HOLD_DURATION_MS } from '../../faults/fault-options';
 import { formatWorkList } from '../program-impact';
 import { type AdvisedClient, endlessWaits, longestWaitSeconds } from './failed-clients';
 
-/** With a longer wait time, a client that needs two attempts does not recover within the usual hold. ms */
+/** With a longer wait time, a client that needs two attempts does not recover within the usual hold. */
 const MAX_BLOCKING_DURATION_MS = 5000;
 
-/** The wait time that is advised instead. The usual timeouts leave room for it. ms */
+/** The wait time that is advised instead. The usual timeouts leave room for it. */
 const ADVISED_BLOCKING_DURATION_MS = 1000;
 
 const SUBSCRIBE_PATTERN = /^[PS]?SUBSCRIBE\b/;
 
-/** For a report that does not say what waited. */
+/** Guesses the kinds of work, for a report that does not say which work waited. */
 function guessWorkKinds({ work = [], stuckSubscriptions }: ProgramImpact): WorkKind[] {
   if (stuckSubscriptions)
     return stuckSubscriptions === 'only' ? ['subscription'] : ['command', 'subscription'];
@@ -61,7 +61,7 @@ export function silentMasterFailureOf({ via }: ProgramImpact, shape: Shape): Fai
   return shape === 'sentinel' ? 'silentSentinel' : 'silentCluster';
 }
 
-/** What makes a program leave a master that has stopped answering. */
+/** Returns the fixes that make a program leave a master that has stopped answering. */
 export function oldMasterFixes(client: AdvisedClient): AdviceStep[] {
   const { program, library, shape } = client;
   const stuckWork = workOnOldMaster(program);
@@ -143,7 +143,10 @@ function subscriptionFixes(waited: readonly WaitedWork[], client: AdvisedClient)
 const usualTimeoutCode = ({ program, library }: AdvisedClient): string | undefined =>
   program.via === 'endpoint' ? library?.endpoint?.timeout : library?.timeout;
 
-/** Longer than every wait that the drill has seen: the traffic does not show which connections share their options. */
+/**
+ * Returns the code for a timeout that is longer than every wait that the drill has seen: the traffic does not show
+ * which connections share their options.
+ */
 function timeoutCodeFor(client: AdvisedClient): string | undefined {
   const { program, library } = client;
   const usualCode = usualTimeoutCode(client);

@@ -3,7 +3,7 @@ import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand } from '../exchange';
 import { commandPattern } from './pattern-trackers';
 
-/** Client libraries that are told apart in one program. */
+/** The most client libraries that are told apart in one program. */
 const MAX_LIBRARIES = 10;
 /** Command patterns, such as `GET user:*`, kept for each library. Random keys would add new ones without end. */
 const MAX_COMMAND_PATTERNS = 50;
@@ -36,7 +36,7 @@ export class ClientWorkTracker {
     if (blockMs === 0 && usage.endlessWork.size < MAX_COMMAND_PATTERNS) usage.endlessWork.add(work);
   }
 
-  /** It has closed a connection on which an ordinary command had waited this long. */
+  /** Notes that a library has closed a connection on which an ordinary command had waited this long. */
   addTimeout(library: string, ms: number): void {
     const usage = this.#usageOf(library);
     if (usage) usage.closesAfterMs ??= ms;

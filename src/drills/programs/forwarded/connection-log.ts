@@ -15,7 +15,7 @@ import { connectionLibraryOf, type ProgramWorkload, TrafficConnection } from './
 import { isServerStateError } from './reply-record';
 import type { TrafficLog } from './traffic-log';
 
-/** A client that closes a connection sooner than this has not run into a timeout. ms */
+/** A client that closes a connection sooner than this has not run into a timeout. */
 const MIN_CLIENT_TIMEOUT_MS = 200;
 
 /** Command patterns remembered for one connection. Random keys would add new ones without end. */
@@ -23,7 +23,7 @@ const MAX_TRACKERS = 1000;
 /** Pairs of a node and an error code that are counted. Scripts can make up any number of codes. */
 const MAX_REFUSALS = 50;
 
-/** Counts what is said on one connection for the work of its program. */
+/** Counts the commands and replies of one connection toward the work of its program. */
 export class ConnectionLog implements ConnectionListener {
   readonly #traffic: TrafficLog;
   readonly #connection: TrafficConnection;
@@ -101,7 +101,7 @@ export class ConnectionLog implements ConnectionListener {
     if (reply.kind === 'queued' && traffic.workKinds.mayWrite(command)) queuedWrites.push(command);
     if (traffic.isStaleMaster(node)) this.#recordLostWrites(work, command, reply, queuedWrites);
     connection.abandoned?.noteReply(reply.at);
-    // Its wait was counted when the program left.
+    // The command's wait was counted when the program left the connection.
     const isIgnoredByClient =
       (connection.clientClosedAt !== undefined && traffic.wasReplaced(node)) ||
       (this.#seemsAbandoned &&
@@ -183,7 +183,7 @@ export class ConnectionLog implements ConnectionListener {
     if (kind !== 'error')
       connection.database = command.name === 'reset' ? 0 : (command.database ?? connection.database);
     if (kind !== 'queued') this.#onWaitCommandEnd(command, replicas);
-    // Libraries keep commands to themselves until their handshake is answered.
+    // Libraries hold commands back until their handshake is answered.
     if (connection.work.size === 0 && at - command.sentAt >= LATE_REPLY_TOLERANCE_MS)
       this.#traffic.noteConnectFailure(connection.node);
   }
@@ -271,7 +271,7 @@ export class ConnectionLog implements ConnectionListener {
       );
   }
 
-  /** What was waiting on the connection will get no answer. */
+  /** Fails the work that was waiting on the connection, which will get no answer. */
   #failPendingWork(at: number): void {
     const traffic = this.#traffic;
     const connection = this.#connection;

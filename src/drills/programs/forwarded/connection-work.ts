@@ -3,26 +3,25 @@ import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags
 import { bullQueueOf } from '../bullmq';
 import { type CounterDelta, isHousekeepingCommand, type NodeSample } from '../sampled/node-sample';
 
-/** The part of a program that is connected to receive messages of channels. */
+/** The key for the part of a program that is connected to receive messages of channels. */
 export const SUBSCRIBER_PART = ' subscription';
 
-/** A sample, and what earlier ones have shown about its connections. */
+/** A sample, with what earlier samples have shown about its connections. */
 export interface IndexedSample extends NodeSample {
   readonly clientsById: ReadonlyMap<string, ListedClient>;
-  /** Ids of the connections that have been served. */
   readonly used: Set<string>;
 }
 
 interface PartUsage {
-  /** Undefined if the server does not count them for each connection. */
+  /** Undefined if the server does not count commands for each connection. */
   readonly commands: number | undefined;
   /** How many of the connections have been served at some time. */
   readonly connections: number;
 }
 
 /**
- * Whether a connection has just been used for work. Servers subtract whole seconds, so one that was used a millisecond ago
- * has been idle for a second if a new one has just begun.
+ * Whether a connection has just been used for work. Servers subtract whole seconds, so a connection that was used a
+ * millisecond ago is listed as idle for a second if a new second has just begun.
  */
 export const isClientActive = ({ kind, command, idleSeconds }: ListedClient): boolean =>
   kind !== 'subscriber' && idleSeconds <= 1 && !isHousekeepingCommand(command);
@@ -34,7 +33,10 @@ export const isConsumerClient = (
 ): boolean =>
   waiting.has(command) && (blocked || (isMaster && (idleSeconds <= 1 || bullQueueOf(name) !== undefined)));
 
-/** Commands per second. Whoever waits for data is served all the time, however seldom it sends a command. */
+/**
+ * Commands per second. Connections that wait for data are left out: they are served all the time, however seldom they
+ * send a command.
+ */
 export const usualCommandRate = (
   clients: readonly ListedClient[],
   { waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
@@ -76,9 +78,10 @@ export function findServedParts(
 }
 
 /**
- * What a connection did since the last sample. Servers that count the commands of each connection tell directly. On others,
- * a connection was served if it was used in the last second and its node executed the command that it sent last. The
- * count of a replica also has the writes that it received from its master, so there a refusal of that command decides.
+ * Returns whether a connection was served or refused since the last sample. Servers that count the commands of each
+ * connection tell directly. On others, a connection was served if it was used in the last second and its node executed
+ * the command that it sent last. A replica's counter also includes the writes that it received from its master, so on a
+ * replica a refusal of that command decides.
  */
 function clientOutcomeOf(
   client: ListedClient,

@@ -17,31 +17,31 @@ type Acknowledgment = 'received' | 'likely' | 'unlikely' | 'unknown';
 export interface DroppedWrites {
   readonly program: ProgramIdentity;
   readonly node: string;
-  /** When the first was executed, ms since 1970. */
+  /** When the first write was executed, ms since 1970. */
   readonly at: number;
   readonly writes: number;
   readonly acknowledgment: Acknowledgment;
-  /** How many of them it began before it was replaced, and may have replicated in time. */
+  /** How many of the writes the master began before it was replaced, and may have replicated in time. */
   readonly inFlight?: number;
 }
 
-/** By then, a server has worked off and closed any connection that its client had closed before. ms */
+/** After this long, a server has worked off and closed any connection that its client had closed before. */
 export const CLOSE_DETECTION_DELAY_MS = 200;
 
 /**
  * How long a program may still read the replies of a master that it has left. ioredis closes only its own direction at
- * first, and the other after 2 s (`disconnectTimeout`). A server cannot tell that from a closed connection. ms
+ * first, and the other after 2 s (`disconnectTimeout`). A server cannot tell that from a closed connection.
  */
 export const CLIENT_LINGER_DURATION_MS = 2500;
 
-/** By then, a server that continues has executed all that was waiting for it. ms */
+/** After this long, a server that resumes has executed all commands that were waiting for it. */
 const BACKLOG_DURATION_MS = 1000;
 
 interface WritingConnection {
   readonly at: number;
   writes: number;
   inFlight: number;
-  /** When the server last listed it. */
+  /** When the server last listed the connection. */
   listedAt?: number;
   hasSentWait?: boolean;
 }
@@ -51,7 +51,7 @@ export class WriteTally {
   readonly #clients = new Map<string, ListedClient>();
   /** By address. */
   readonly #writers = new Map<string, WritingConnection>();
-  /** The connection of the last command, until that has been counted. */
+  /** The address that sent the last command, until that command has been counted as a write. */
   #callerAddress: string | undefined;
   #firstCommandAt: number | undefined;
 
@@ -61,8 +61,8 @@ export class WriteTally {
   ) {}
 
   /**
-   * @param isInFlight whether the server began it before it was replaced, and only answered afterwards
-   * @returns whether it was the first write of its connection
+   * @param isInFlight whether the server began the command before it was replaced, and only answered afterwards
+   * @returns whether the command was the first write of its connection
    */
   add({ at, source, name }: MonitoredCommand, isInFlight = false): boolean {
     this.#firstCommandAt ??= at;

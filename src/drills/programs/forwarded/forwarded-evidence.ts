@@ -17,7 +17,7 @@ import type { TrafficLog } from './traffic-log';
 
 /**
  * Notes how the programs are doing, and ends the fault in the log.
- * @param hadTimeToMove whether they have had all their time to move
+ * @param hadTimeToMove whether the programs have had all their time to move to the new master
  */
 export function endFaultForPrograms(log: TrafficLog, now: number, hadTimeToMove: boolean): void {
   for (const program of log.programs) {
@@ -37,7 +37,7 @@ export function endFaultForPrograms(log: TrafficLog, now: number, hadTimeToMove:
   log.endFault(now);
 }
 
-/** What the commands and replies of each program show. */
+/** Returns the evidence that the commands and replies of each program give. */
 export const forwardedEvidence = (
   log: TrafficLog,
   via: NonNullable<ProgramImpact['via']>,
@@ -50,7 +50,7 @@ export const forwardedEvidence = (
     const hungWaits = abandonedConnections.flatMap(({ wasAwaited, waits }) => (wasAwaited ? waits : []));
     const outageMs = Math.max(0, ...state.work.map(({ outage }) => outage.ms));
     const usualGapsMs = workloads.filter(({ isExpected }) => isExpected).map(({ usualGapMs }) => usualGapMs);
-    // If none is back, its work is missing altogether.
+    // If no consumer of a workload is back, the work is missing altogether, and is not counted here.
     const missingConsumers = workloads.reduce(
       (sum, { waitersBeforeFault, waitersAfterRecovery }) =>
         sum + (waitersAfterRecovery && Math.max(0, waitersBeforeFault - waitersAfterRecovery)),
@@ -79,10 +79,10 @@ export const forwardedEvidence = (
         ...atRelease,
         waits: [...atRelease.waits, ...hungWaits.map((wait) => ({ ...wait, goesOnElsewhere: false }))],
       },
-      // Mostly, it is the same time as the interruption, measured a little differently.
+      // The longest pause is mostly the same time as the interruption, measured a little differently.
       pauseMs:
         pace.longestPauseMs > outageMs + LATE_REPLY_TOLERANCE_MS ? pace.longestPauseMs : shortestUsualGapMs,
-      // Whoever seems to have abandoned a command may only have a long timeout.
+      // A client that seems to have abandoned a command may only have a long timeout.
       isMoving: state.waits.length > 0,
       isLingering: program.lingersUntil > now,
       wroteTo: () => workloads.some(({ kind }) => ['write', 'script', 'transaction'].includes(kind)),

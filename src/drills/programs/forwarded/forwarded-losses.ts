@@ -5,10 +5,10 @@ import type { ForwardedCommand, ForwardedReply } from '../exchange';
 import { CLIENT_LINGER_DURATION_MS } from './dropped-writes';
 import { commandPattern } from './pattern-trackers';
 
-/** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. ms */
+/** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. */
 const CLIENT_REPLY_TIMEOUT_MS = 200;
 
-/** A WAIT that follows a write more closely than this belongs to it. ms */
+/** A WAIT that follows a write more closely than this belongs to that write. */
 const MAX_WAIT_COMMAND_DELAY_MS = 100;
 
 /**
@@ -54,7 +54,7 @@ export class LostWriteCounts {
   }
 }
 
-/** What a replaced master has acknowledged on one connection. */
+/** The writes that a replaced master has acknowledged on one connection. */
 export class ConnectionLosses {
   readonly #settledWrites = new LostWriteCounts();
   /** The latest writes, which a WAIT may still follow. */
@@ -93,16 +93,16 @@ export class ConnectionLosses {
   }
 }
 
-/** A task that was waiting for a reply goes on within this time of getting it. ms */
+/** A task that was waiting for a reply goes on within this time of getting it. */
 const MAX_REACTION_DELAY_MS = 2000;
 
-/** By then, the forwarder has read what a client had written into a full socket buffer. ms */
+/** After this long, the forwarder has read what a client had written into a full socket buffer. */
 const BACKLOG_DURATION_MS = 1000;
 
 /**
  * A connection to the old master that still had commands on it when the fault was undone, while their work went on
- * elsewhere. Either the client had given up on them, or a task of the program hung there. Only what it does after the late
- * replies tells which. Times are in ms since 1970.
+ * elsewhere. Either the client had given up on them, or a task of the program hung there. Only the program's behavior
+ * after the late replies tells which. Times are in ms since 1970.
  */
 export class AbandonedConnection {
   /** Whether the program turned out to have been waiting on it. */

@@ -6,10 +6,10 @@ import { commandPattern, type PatternTracker } from './pattern-trackers';
 import { connectionLibraryOf, type ProgramTraffic, type TrafficConnection } from './program-traffic';
 import type { TrafficLog } from './traffic-log';
 
-/** A connection that was given work this recently has not been abandoned. ms */
+/** A connection that was given work this recently has not been abandoned. */
 const MAX_IN_USE_AGE_MS = 2000;
 
-/** A healthy node does not take this long for a reply, unless the command depends on the failed one. ms */
+/** A healthy node does not take this long for a reply, unless the command depends on the failed node. */
 const HEALTHY_REPLY_TIMEOUT_MS = 3000;
 
 /**
@@ -26,7 +26,9 @@ export interface TrafficView {
   readonly now: number;
 }
 
-/** What a tracked command shows by itself, given whether fewer connections send it than before the fault. */
+/**
+ * Returns the evidence of a tracked command by itself, given whether fewer connections send it than before the fault.
+ */
 export function baseTrackerEvidence(
   { log, program, now }: TrafficView,
   tracker: PatternTracker,
@@ -38,7 +40,7 @@ export function baseTrackerEvidence(
   return tracker.evidence(now, log.recoveredAt, hasFewerConnections);
 }
 
-/** What waits on one connection of a program, beyond what is usual. */
+/** Returns the work that waits on one connection of a program for longer than usual. */
 export function findWaits(view: TrafficView, connection: TrafficConnection): WaitingCommand[] {
   const { log, program, now } = view;
   const { node, waitingWorkloads } = connection;
@@ -88,7 +90,7 @@ const waitFieldsOf = ({
   blockMs: lastCommand.blockMs,
 });
 
-/** Whether other work that shared a connection with this has reached the new master. */
+/** Whether other work that shared a connection with this tracker's command has reached the new master. */
 export const hasCompanionMoved = ({ recoveredAt }: TrafficLog, tracker: PatternTracker): boolean =>
   tracker.kind === 'command' &&
   [...tracker.companions.keys()].some(

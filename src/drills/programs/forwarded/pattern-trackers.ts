@@ -12,7 +12,7 @@ const MAX_PATTERNS = 30;
 /** Keys in each cache, which is emptied when it is full. */
 const MAX_CACHED_KEYS = 5000;
 
-/** A rare pattern that has not come for this long makes room for others. ms */
+/** A rare pattern that has not come for this long makes room for others. */
 const MAX_RARE_PATTERN_AGE_MS = 2000;
 
 /** The bursts that a catch-all needs to count as regular. A few different commands in a row are only a program's start. */
@@ -42,9 +42,9 @@ export const commandPattern = ({ name, key }: Pick<ForwardedCommand, 'name' | 'k
 export class PatternTracker extends CommandTracker {
   /** The trackers of all commands on the connection that last sent this one. */
   companions: ReadonlyMap<PatternTracker, number> = new Map();
-  /** How many connections carried it when the fault began. */
+  /** How many connections carried the command when the fault began. */
   connectionsBeforeFault = 0;
-  /** Whether it has only ever written what a read had missed, and so ends when its cache is warm. */
+  /** Whether the command has only ever written what a read had missed, and so ends when its cache is warm. */
   fillsCache = true;
 
   constructor(
@@ -66,7 +66,7 @@ interface TrackerGroup {
   prunedAt: number;
 }
 
-/** What keys that differ only in a number, such as `user:17` and `user:42`, have in common. */
+/** The pattern and prefix that are shared by keys that differ only in a number, such as `user:17` and `user:42`. */
 interface KeyShape {
   readonly pattern: string;
   readonly stem: string;
@@ -76,7 +76,7 @@ interface KeyShape {
 
 /** Sorts the commands of one program by name and key pattern. Times are in ms since 1970. */
 export class PatternTrackers {
-  /** When its first command was answered. */
+  /** When the program's first command was answered. */
   firstServedAt = Number.POSITIVE_INFINITY;
   readonly #groups = new Map<string, TrackerGroup>();
   readonly #shapes = new Map<string, KeyShape>();
@@ -274,7 +274,10 @@ export class PatternTrackers {
   }
 }
 
-/** Makes room in a full group now and then, so that work which begins late is still learned. */
+/**
+ * Makes room in a full group now and then, so that work which begins late is still learned. Returns whether there is
+ * room.
+ */
 function makeRoom(group: TrackerGroup, now: number): boolean {
   const { patterns } = group;
   if (patterns.size >= MAX_PATTERNS && now - group.prunedAt > MAX_RARE_PATTERN_AGE_MS) {
@@ -298,7 +301,7 @@ const isDigitAt = (key: string, index: number): boolean =>
   key.charCodeAt(index) >= ZERO_CHAR_CODE &&
   key.charCodeAt(index) <= ZERO_CHAR_CODE + 9;
 
-/** The same as `formOf(key) === form`, without creating a string. */
+/** The same as `keyFormOf(key) === form`, without creating a string. */
 export function hasKeyForm(key: string, form: string): boolean {
   let formIndex = 0;
   for (let keyIndex = 0; keyIndex < key.length;) {

@@ -4,15 +4,15 @@ import type { ProgramTraffic } from './program-traffic';
 
 /** Where a program's work goes. It stays at a failed node until another one has served it instead. */
 export interface ProgramPosition extends ProgramIdentity {
-  /** By name. */
+  /** The names of the nodes. */
   readonly nodes: readonly string[];
-  /** It has no connection now, so those are the nodes that it used last. */
+  /** Set if the program has no connection, so that `nodes` are the ones that it used last. */
   readonly isDisconnected?: boolean;
 }
 
 const usesAnyNode = ({ nodes }: ProgramPosition): boolean => nodes.length > 0;
 
-/** Where the programs are whose connections pass through us. */
+/** Returns the positions of the programs whose connections pass through our forwarders. */
 export const forwardedPositions = (programs: readonly ProgramTraffic[], now: number): ProgramPosition[] =>
   programs
     .map(({ identity, workloads, connections }) => {
@@ -30,7 +30,7 @@ export const forwardedPositions = (programs: readonly ProgramTraffic[], now: num
     })
     .filter(usesAnyNode);
 
-/** Where sampled programs are. One has left a node if it has since begun to use another. */
+/** Returns the positions of sampled programs. A program has left a node if it has since begun to use another. */
 export const sampledPositions = (records: readonly ProgramRecord[]): ProgramPosition[] =>
   records
     .map(({ program, served, connections }) => {

@@ -16,16 +16,16 @@ import { type PatternTracker, PatternTrackers } from './pattern-trackers';
 import { SubscribedChannels, type Subscriptions } from './subscribed-channels';
 
 /**
- * Notices when a program that works regularly sends nothing at all. A cluster client may stall for one node, and then keeps
- * the commands for the healthy ones to itself too. Times are in ms since 1970.
+ * Notices when a program that works regularly sends nothing at all. A cluster client may stall for one node, and then
+ * holds back the commands for the healthy ones too. Times are in ms since 1970.
  */
 class ProgramPace {
-  /** The longest time since the fault in which its work stayed away for no known reason, ms. */
+  /** The longest time since the fault in which the program sent no work for no known reason. */
   longestPauseMs = 0;
   /** The most frequent work that was going on when the fault began. Waiting for data has no pace. */
   #fastestWorkload: Workload | undefined;
   #activeAt = Number.NEGATIVE_INFINITY;
-  /** Whether any client has failed to reach a node since then. */
+  /** Whether any client has failed to reach a node since `#activeAt`. */
   #hasConnectFailed = false;
 
   beginFault(at: number, workloads: Iterable<Workload>): void {
@@ -48,7 +48,10 @@ class ProgramPace {
     this.#hasConnectFailed = true;
   }
 
-  /** A silence is an interruption if a client was turned away meanwhile. Otherwise, the program may just have rested. */
+  /**
+   * A silence is an interruption if a client failed to connect meanwhile. Otherwise, the program may just have been
+   * idle.
+   */
   countSilence(now: number): void {
     const workload = this.overdueWorkload(now);
     if (!workload) return;
@@ -56,14 +59,14 @@ class ProgramPace {
     else this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#activeAt - workload.usualGapMs);
   }
 
-  /** It has sent a command, or got a reply. */
+  /** Notes that the program has sent a command, or got a reply. */
   noteActivity(at: number): void {
     this.#activeAt = at;
     this.#hasConnectFailed = false;
   }
 }
 
-/** What is known about one program from its commands and their replies. */
+/** The state of one program, as learned from its commands and their replies. */
 export class ProgramTraffic {
   /** By kind of work and shard. */
   readonly workloads = new Map<string, Workload>();
@@ -75,18 +78,18 @@ export class ProgramTraffic {
   readonly refusals = new Map<string, RefusedCommands>();
   /** Writes that a replaced master acknowledged. */
   readonly losses = new Map<TrafficConnection, ConnectionLosses>();
-  /** How it was doing when its time to move was up, and the connections that it seemed to have left by then. */
+  /** The program's state when its time to move was up, and the connections that it seemed to have abandoned by then. */
   atRelease: ProgramState | undefined;
   abandonedConnections: AbandonedConnection[] = [];
   behavior: ClientBehavior = {};
-  /** Its open connections that have done work, and the most at a time. */
+  /** The program's open connections that have done work, and the most at a time. */
   readonly connections = new Set<TrafficConnection>();
   peakConnections = 0;
   /** When a connection last began work that was new to it, ms since 1970. */
   lastNewWorkAt = 0;
   /** Whether one of its connections could not be followed. */
   isUnreadable = false;
-  /** Until when it may still read replies on a connection that it has left, ms since 1970. */
+  /** Until when the program may still read replies on a connection that it has left, ms since 1970. */
   lingersUntil = 0;
 
   constructor(public identity: ProgramIdentity) {}
@@ -102,7 +105,7 @@ export class TrafficConnection implements NewConnection {
   name = '';
   library = '';
   libraryVersion = '';
-  /** What it has done, by kind of work and shard. */
+  /** The work that the connection has done, by kind of work and shard. */
   readonly work = new Map<string, ProgramWorkload>();
   /** The entry of `work` that was last looked up, which the reply and often the next command need again. */
   lastWork?: (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: ProgramWorkload }) | undefined;
@@ -113,14 +116,13 @@ export class TrafficConnection implements NewConnection {
   usedAt = 0;
   database = 0;
   readonly subscriptions: Subscriptions = new Map();
-  /** Where it is blocked or subscribed, and where it has ever been. */
+  /** The workloads in which the connection is blocked or subscribed, and those in which it has ever been. */
   readonly waitingWorkloads = new Set<Workload>();
   readonly everWaitingWorkloads = new Set<Workload>();
   /** The writes of its open transaction, by command and key. */
   queuedWrites: ForwardedCommand[] = [];
   /** The shard of each transaction that has not been answered, by its EXEC. */
   readonly transactions = new Map<ForwardedCommand, number | undefined>();
-  /** Its latest command that had a key. */
   lastKeyedCommand?: ForwardedCommand;
   isUnreadable?: boolean;
   hasQuit?: boolean;
@@ -129,7 +131,7 @@ export class TrafficConnection implements NewConnection {
   cutOffAt?: number;
   isPaused?: boolean;
   abandoned?: AbandonedConnection | undefined;
-  /** When the client closed it, ms since 1970. */
+  /** When the client closed the connection, ms since 1970. */
   clientClosedAt?: number;
 
   constructor(
@@ -143,7 +145,7 @@ export class TrafficConnection implements NewConnection {
 export const connectionLibraryOf = ({ library, libraryVersion }: TrafficConnection): string =>
   library && `${library} ${libraryVersion}`.trim();
 
-/** What is known about the programs before they connect. */
+/** The facts that identify programs, and are known before they connect. */
 export interface ProgramNaming {
   /** The command that started them. A program without a client name is called by it. */
   readonly command?: string | undefined;
@@ -201,8 +203,9 @@ export class ProgramRoster {
   }
 
   /**
-   * Some programs, such as RQ, name only their first connection. So one without a name continues the commands and keys of a
-   * named program that has lost all of its own, unless programs without a name were doing that work too.
+   * Some programs, such as RQ, name only their first connection. So a connection without a name continues the commands
+   * and keys of a named program that has lost all its connections, unless programs without a name were doing that work
+   * too.
    */
   #findNamedPredecessor(
     connection: TrafficConnection,

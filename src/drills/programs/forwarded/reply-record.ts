@@ -23,18 +23,17 @@ interface ErrorRun {
   readonly arrivals: ArrivalTimes;
   node: string;
   count: number;
-  /** How many commands had been served when it began. */
+  /** How many commands had been served when the run began. */
   readonly servedBefore: number;
 }
 
 /** The kinds of replies that one piece of work gets, before a fault and after it. Times are in ms since 1970. */
 export class ReplyStats {
-  /** Counted from its first value: what a program gets before that belongs to its start. */
+  /** Counted from the first value: the replies before that belong to the program's start. */
   #counts = { value: 0, null: 0, error: 0 };
   #countsBeforeFault = this.#counts;
   /** The replies since the last value. */
   #streak = { null: 0, error: 0 };
-  /** When each error last came. */
   readonly #lastErrorAtByCode = new Map<string, number>();
   /** Undefined before the first fault. */
   #usualErrors: ReadonlySet<string> | undefined;
@@ -67,7 +66,7 @@ export class ReplyStats {
     this.#lastError = undefined;
   }
 
-  /** @param isJudged whether it came after the recovery */
+  /** @param isJudged whether the error came after the recovery */
   noteError(code: string, node: string, at: number, count: number, isJudged: boolean): void {
     if (this.#lastErrorAtByCode.size < MAX_CODES || this.#lastErrorAtByCode.has(code))
       this.#lastErrorAtByCode.set(code, at);
@@ -84,7 +83,7 @@ export class ReplyStats {
     this.#lastError = code;
   }
 
-  /** The error that counts most against it, and when that first came. */
+  /** Returns the error that counts most against this work, and when that error first came. */
   newError(now: number): (NewWorkError & { readonly since: number }) | undefined {
     const lastingCode = [...this.#errorRuns].find(([code, run]) => this.#isLasting(code, run, now))?.[0];
     const code = lastingCode ?? this.#lastError;
@@ -96,7 +95,7 @@ export class ReplyStats {
     return { node: run.node, code, weight, since: run.arrivals.firstAt };
   }
 
-  /** Set if it used to get values, and now gets only replies that were the exception. */
+  /** Set if the work got values before the fault, and since gets only replies that were the exception. */
   get change(): 'empty' | 'errors' | undefined {
     const { value, null: empty, error } = this.#countsBeforeFault;
     if (value < MIN_REGULAR_BURSTS) return undefined;
@@ -121,7 +120,10 @@ export class ReplyStats {
 const totalOf = (counts: Readonly<Record<ServedReplyKind, number>>): number =>
   counts.value + counts.null + counts.error;
 
-/** Whether so many replies of a kind in a row are no chance, after `alike` of that kind and `others` (Laplace's rule). */
+/**
+ * Whether so many replies of a kind in a row are no chance, after `sameKindCount` of that kind and `otherCount` others
+ * (Laplace's rule).
+ */
 function isStreakUnlikely(streakLength: number, sameKindCount: number, otherCount: number): boolean {
   let chance = 1;
   for (let i = 1; i <= Math.min(streakLength, 1000) && chance >= SIGNIFICANCE_LEVEL; i++)

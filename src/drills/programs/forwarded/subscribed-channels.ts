@@ -4,7 +4,7 @@ import type { ForwardedCommand } from '../exchange';
 import { ArrivalTimes, type Baseline } from '../work/arrival-times';
 import { commandPattern } from './pattern-trackers';
 
-/** A subscription that is younger than this may only be waiting for one reply. ms */
+/** A subscription that is younger than this may only be waiting for one reply. */
 const MIN_SUBSCRIPTION_AGE_MS = 2000;
 
 /** The channel patterns that are tracked. Random channel names would add new ones without end. */
@@ -26,7 +26,7 @@ export class SubscribedChannels {
     { readonly label: string; readonly arrivals: ArrivalTimes; baseline?: Baseline | undefined }
   >();
 
-  /** Takes in a command that a server has confirmed. @param subscriptions those of its connection */
+  /** Takes in a command that a server has confirmed. @param subscriptions those of the command's connection */
   add({ name, channels = [] }: ForwardedCommand, subscriptions: Subscriptions, at: number): void {
     const isUnsubscribe = name.includes('unsubscribe');
     this.#hasUnsubscribedAll ||= isUnsubscribe && channels.length === 0;

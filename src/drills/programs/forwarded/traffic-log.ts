@@ -16,10 +16,10 @@ import {
   type TrafficConnection,
 } from './program-traffic';
 
-/** A connection that sent a command this recently counts among those that the command needs. ms */
+/** A connection that sent a command this recently counts among the connections that carry the command. */
 const MAX_CARRIER_IDLE_AGE_MS = 2000;
 
-/** A program that connects for each request has opened a connection this recently. ms */
+/** A program that connects for each request has opened a connection this recently. */
 const MAX_RECONNECT_INTERVAL_MS = 3000;
 
 interface TrafficFault {
@@ -49,7 +49,10 @@ export class TrafficLog {
   #fault: TrafficFault | undefined;
   #recoveredAt = Number.POSITIVE_INFINITY;
 
-  /** `writing` and `waiting` are the names of the commands that write, and of those that can wait for data. */
+  /**
+   * `writeCommands` and `blockingCommands` are the names of the commands that write, and of those that can wait for
+   * data.
+   */
   constructor(
     master: string,
     writeCommands: ReadonlySet<string>,
@@ -61,7 +64,7 @@ export class TrafficLog {
     this.roster = new ProgramRoster(naming);
   }
 
-  /** In a cluster, the one that took over last. */
+  /** The current master; in a cluster, the master that took over last. */
   get master(): string {
     return this.#master;
   }
@@ -147,18 +150,21 @@ export class TrafficLog {
     this.#replacedMasters.set(oldMaster, true).delete(newMaster);
     this.#master = newMaster;
     this.#recoveredAt = at;
-    // Clients may have learned of it first.
+    // Clients may have learned of the new master first.
     this.#resumeWaits(at);
   }
 
-  /** A node knows its role. If it was replaced, it acknowledges no more writes, and is as good as any replica. */
+  /**
+   * Notes that a node knows its role. If it was replaced, it acknowledges no more writes, and is as good as any
+   * replica.
+   */
   noteRoleKnown(node: string, at: number): void {
     if (!this.isStaleMaster(node)) return;
     this.#replacedMasters.set(node, false);
     this.#resumeWaits(at);
   }
 
-  /** A client did not get as far as its first command. Whose it was is unknown. @param node any if omitted */
+  /** Notes that a client, of an unknown program, did not get as far as its first command. @param node any if omitted */
   noteConnectFailure(node?: string): void {
     for (const { pace } of this.programs) pace.noteConnectFailure();
     this.#disconnectWorkloads(node);
@@ -206,7 +212,7 @@ export class TrafficLog {
     return this.#fault?.node === node && !this.#fault.isOver && this.#fault.kind === undefined;
   }
 
-  /** Notes what a program does regularly, which it has to do again. */
+  /** Notes the work that a program does regularly, which it has to do again after the fault. */
   #recordBaseline({ workloads, trackers, channels, connections, pace }: ProgramTraffic, at: number): void {
     const currentConnections = [...connections].filter((one) => this.leadsToValidNode(one));
     for (const connection of currentConnections) connection.abandoned = undefined;
@@ -290,7 +296,7 @@ export class TrafficLog {
     return work;
   }
 
-  /** A connection is blocked or subscribed. */
+  /** Notes that a connection is blocked or subscribed. */
   noteWaiting(connection: TrafficConnection, workload: Workload, at: number): void {
     connection.waitingWorkloads.add(workload);
     connection.everWaitingWorkloads.add(workload);

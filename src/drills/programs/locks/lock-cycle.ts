@@ -1,8 +1,8 @@
-// Recognizes a lock by the commands on its key and their replies. What a script does is unknown, so it is a lock's only
-// by taking turns with another command.
+// Recognizes a lock by the commands on its key and their replies. A script's effect is unknown, so a script counts as
+// part of a lock only if it alternates with another command.
 import type { ForwardedCommand, ForwardedReply } from '../exchange';
 
-/** What a command does to its key. A number stands for a script. */
+/** The effect of a command on its key. A number stands for a script. */
 export type KeyAction = 'create' | 'replace' | 'delete' | 'deleteIfOwn' | number;
 
 /** `one` includes OK and true, and `number` is any other integer. */
@@ -26,7 +26,7 @@ export interface LockCycle {
   readonly longestHoldMs: number;
 }
 
-/** A leader takes its lock once, and so does whoever marks a message as seen. */
+/** A leader takes its lock only once, and so does a program that marks a message as seen. */
 const MIN_CYCLES = 2;
 
 /** Replies on different connections can overtake each other, so some releases seem to be missing. */
@@ -50,7 +50,7 @@ export function keyActionOf({ name, script, condition }: ForwardedCommand): KeyA
   }
 }
 
-/** Undefined for data, with which locks do not answer. */
+/** Undefined for a reply with data, which lock commands never get. */
 export function lockReplyOf(action: KeyAction, { kind, scalar }: ForwardedReply): LockReply | undefined {
   // The key is gone whatever the reply, which in a transaction is only QUEUED.
   if (action === 'delete') return 'one';

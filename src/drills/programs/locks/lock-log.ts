@@ -12,7 +12,7 @@ import { type KeyLocation, WatchedLock } from './watched-lock';
 
 /** A key is forgotten once between this many and twice as many others have been used after it. */
 const MAX_KEYS = 2000;
-/** What is kept for each key. */
+/** The most runs and actions that are kept for each key. */
 const MAX_RUNS = 100;
 const MAX_ACTIONS = 8;
 
@@ -56,7 +56,10 @@ export class LockLog {
     lock.add(step, program, serverReply.at, recoveredAt);
   }
 
-  /** @param since when the previous fault was overcome. The long holds that it caused must not pass for usual ones */
+  /**
+   * @param since when the programs had recovered from the previous fault. The long holds that it caused must not pass
+   * for usual ones
+   */
   beginFault(at: number, since: number): void {
     this.#watchedLocks.clear();
     for (const [id, { location, actions, runs }] of new Map([...this.#olderKeys, ...this.#recentKeys])) {

@@ -20,9 +20,9 @@ export interface KeyState {
 /** A time in which a lock was not seen to be free. */
 interface LockedPeriod {
   readonly since: number;
-  /** The programs that asked for it in vain. */
+  /** The programs that asked for the lock in vain. */
   readonly deniedPrograms: Set<object>;
-  /** How often it was taken and released, and yet stayed locked, as a reentrant lock does after a lost unlock. */
+  /** How often the lock was taken and released, and yet stayed locked, as a reentrant lock does after a lost unlock. */
   reentries: number;
   lastAt: number;
 }
@@ -33,14 +33,16 @@ const maskTokens = (name: string): string =>
     /\d\D+\d/.test(word) || RANDOM_TOKEN_PATTERN.test(word) ? '*' : word,
   );
 
-/** Follows one lock from the beginning of a fault. Programs are only compared. Times are in ms since 1970. */
+/**
+ * Follows one lock from the beginning of a fault. Programs are only compared by identity. Times are in ms since 1970.
+ */
 export class WatchedLock {
-  /** Set once the server has been asked. */
+  /** The key's type and expiry, once the server has been asked. */
   keyState: KeyState | undefined;
-  /** The programs that have asked for it since the recovery. */
+  /** The programs that have asked for the lock since the recovery. */
   readonly #requesters = new Set<object>();
   #lockedPeriod: LockedPeriod | undefined;
-  /** The program that has taken it since the recovery and since its last release. */
+  /** The program that has taken the lock since the recovery and since its last release. */
   #holder: object | undefined;
   #awaitsRelease = false;
   #wasReleased = false;
@@ -76,12 +78,12 @@ export class WatchedLock {
     }
   }
 
-  /** Whether it has been held for much longer than ever before the fault. */
+  /** Whether the lock has been held for much longer than ever before the fault. */
   isOverdue(now: number): boolean {
     return this.#lockedPeriod !== undefined && now - this.#lockedPeriod.since > this.#overdueMs;
   }
 
-  /** Undefined if the program has not asked for it since the recovery. */
+  /** Undefined if the program has not asked for the lock since the recovery. */
   evidence(program: object, now: number): LockEvidence | undefined {
     if (!this.#requesters.has(program)) return undefined;
     const stuck = this.#stuckLockFor(program, now);
@@ -128,7 +130,7 @@ export class WatchedLock {
 
   #noteFree(at: number): void {
     const outage = { from: this.#freeAt, ms: at - this.#freeAt };
-    // Whoever waits for a holder that is working is not interrupted.
+    // A program that waits for a working holder is not interrupted.
     if (this.#lockedPeriod && !this.#holder && !this.#wasReleased && this.isOverdue(at))
       for (const program of this.#lockedPeriod.deniedPrograms) this.#outages.set(program, outage);
     this.#freeAt = at;

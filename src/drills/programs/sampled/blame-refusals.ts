@@ -2,22 +2,22 @@ import { clientAddressOf, type ListedClient, OWN_CLIENT_NAME } from '../../../co
 import { isScriptCall } from '../../../core/model/parse/monitor';
 import { type CounterDelta, isHousekeepingCommand, type NodeSample } from './node-sample';
 
-/** Errors that a program gets, although other commands of it may work. */
+/** An error that a program gets, although its other commands may work. */
 export interface AttributedError {
   readonly code: string;
   /** Since when, ms since 1970. */
   readonly from: number;
-  /** Whether they may just as well be those of another program. */
+  /** Whether the error may just as well belong to another program. */
   readonly isDoubtful: boolean;
 }
 
 /** Errors that libraries handle by themselves. They only matter if nothing of the program is executed. */
 const CLIENT_HANDLED_ERRORS = ['MOVED', 'ASK', 'TRYAGAIN', 'UNBLOCKED'];
 
-/** What the test clients of a drill, a diagnosis and sentinels send. */
+/** The commands that a drill's test clients, a diagnosis and sentinels send. */
 export const NON_PROGRAM_COMMANDS = ['psetex', 'pfcount', 'publish'];
 
-/** Errors that are at most this far apart belong together. ms */
+/** Errors that are at most this far apart belong together. */
 export const MAX_ERROR_INTERVAL_MS = 3000;
 
 /**
@@ -91,7 +91,9 @@ export class RefusalAttributor<Program> {
   }
 }
 
-/** The commands that failed for everyone. What a replica has executed of them came from its master. */
+/**
+ * Returns the commands that failed for all clients. If a replica has executed some of them, those came from its master.
+ */
 const failingCommands = ({ isMaster }: NodeSample, { commands }: CounterDelta): string[] =>
   [...commands]
     .filter(

@@ -12,7 +12,7 @@ import { NON_PROGRAM_COMMANDS } from './blame-refusals';
 import { type ConnectionLevelLookup, MonitorTrackers } from './monitor-trackers';
 import type { CounterDelta, NodeSample } from './node-sample';
 
-/** What servers, sentinels and our own monitoring send, beside their upkeep. */
+/** The commands that servers, sentinels and our own monitoring send, beside those that set up connections. */
 const SERVER_COMMANDS_PATTERN =
   /^(?:replconf|p?sync|slaveof|replicaof|monitor|dbsize|lastsave|commandlog|[ps]?subscribe)\b/;
 
@@ -20,19 +20,19 @@ const SERVER_COMMANDS_PATTERN =
 const MIN_REGULAR_SAMPLE_SHARE = 0.6;
 
 interface SenderStats {
-  /** How many samples before the fault showed it. */
+  /** How many samples before the fault showed the program sending the command. */
   samples: number;
   lastAt: number;
 }
 
-/** The programs are named by their keys. */
+/** The counts of one command on one shard. Programs are named by their keys. */
 class CountedCommand {
   readonly senders = new Map<string, SenderStats>();
   /** Its errors since the fault that are not usual, by node and code. */
   readonly errors = new Map<string, RefusedCommands>();
-  /** An error that it got before the fault. */
+  /** An error that the command got before the fault. */
   usualError?: string;
-  /** How often it was executed before the fault. */
+  /** How often the command was executed before the fault. */
   countBeforeFault = 0;
 
   constructor(readonly tracker: CommandTracker) {}
@@ -54,7 +54,7 @@ class ShardStats {
 const mayBeCacheFill = ({ tracker, countBeforeFault }: CountedCommand, { misses }: ShardStats): boolean =>
   /^SET(?:EX)?$/.test(tracker.label) && countBeforeFault <= misses.before + 1;
 
-/** What is known about a program from its connections. */
+/** A program as its connections show it. */
 export interface SampledSender {
   /** The keys under which it is listed. */
   readonly keys: readonly string[];
@@ -259,7 +259,10 @@ export class CommandStatsTrackers {
     );
   }
 
-  /** The code that a command has probably failed with. Undefined if it may be a refusal, which `RefusalBlame` traces. */
+  /**
+   * The code that a command has probably failed with. Undefined if it may be a refusal, which `RefusalAttributor`
+   * traces.
+   */
   #guessErrorCode(
     name: string,
     { usualError }: CountedCommand,

@@ -61,7 +61,10 @@ const isLibraryUnknown = ({ nodesWithoutLibraryInfo, served }: ProgramRecord): b
   nodesWithoutLibraryInfo.size > 0 &&
   (served.length === 0 || served.some(({ node }) => nodesWithoutLibraryInfo.has(node)));
 
-/** Never two records that are known to be different programs, and both worked before the event. */
+/**
+ * Finds the records that are the same program as the one without a library. The result never has two records that are
+ * known to be different programs, and that both worked before the event.
+ */
 function findRecordsOfSameProgram(
   withoutLibrary: ProgramRecord,
   withLibrary: readonly ProgramRecord[],

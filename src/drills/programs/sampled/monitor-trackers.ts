@@ -10,7 +10,7 @@ import type { ExecutedCommand, NodeSample } from './node-sample';
 /** Reads after which a program may fill a cache. */
 const LOOKUP_COMMAND_PATTERN = /get|exists/;
 
-/** A sample may come between a read and its count. ms */
+/** A sample may come between a read and its count. */
 const MISS_TOLERANCE_MS = 600;
 
 /** How many of its connections a program has on a shard, or on all; undefined if it is not back there at all. */

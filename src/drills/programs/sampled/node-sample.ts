@@ -8,11 +8,11 @@ export interface ExecutedCommand {
   readonly database: number;
 }
 
-/** What one data node said about its clients at one moment. */
+/** The clients and counters of one data node at one moment. */
 export interface NodeSample {
   /** Name of the node. */
   readonly node: string;
-  /** When it was asked and when it answered, ms since 1970. */
+  /** When the node was asked and when it answered, ms since 1970. */
   readonly askedAt: number;
   readonly at: number;
   readonly isMaster: boolean;
@@ -22,11 +22,11 @@ export interface NodeSample {
   /** The commands that can wait for data, once a node has been asked for them. */
   readonly waiting?: ReadonlySet<string> | undefined;
   readonly commands: ReadonlyMap<string, CommandCount>;
-  /** How often it has refused commands so far, by code. */
+  /** How often the node has refused commands so far, by code. */
   readonly refusals: ReadonlyMap<string, number>;
-  /** How often it has returned any other error so far, by code. */
+  /** How often the node has returned any other error so far, by code. */
   readonly errors?: ReadonlyMap<string, number>;
-  /** What it has executed since the last sample; undefined if that is not followed. */
+  /** The commands that the node has executed since the last sample; undefined if they are not recorded. */
   readonly executed?: readonly ExecutedCommand[] | undefined;
   /** How many reads have found no key so far. */
   readonly misses?: number;
@@ -34,7 +34,7 @@ export interface NodeSample {
   readonly lackingScripts: ReadonlySet<string> | undefined;
 }
 
-/** Shorter breaks between two samples mean nothing: samples are up to this far apart on a busy machine. ms */
+/** Shorter breaks between two samples mean nothing: samples are up to this far apart on a busy machine. */
 export const SAMPLE_GAP_TOLERANCE_MS = 600;
 
 /** Commands with which libraries set up and check connections. They are no sign that a program works. */
@@ -43,7 +43,7 @@ export const isHousekeepingCommand = (command: string): boolean =>
     command,
   );
 
-/** What a node has counted between two samples. */
+/** The growth of a node's counters between two samples. */
 export interface CounterDelta {
   readonly hasRestarted: boolean;
   readonly commands: ReadonlyMap<string, CommandCount>;

@@ -24,7 +24,7 @@ export interface ServedSpan {
   readonly node: string;
   /** Parts of a program fail separately: its subscriptions, or else the name of the connections. */
   readonly part: string;
-  /** When a sample first showed it; `from` is an estimate. */
+  /** When a sample first showed the span; `from` is an estimate. */
   readonly seenAt: number;
   readonly from: number;
   readonly to: number;
@@ -41,7 +41,7 @@ export interface RefusedSpan extends Pick<ServedSpan, 'node' | 'seenAt' | 'from'
   readonly code: string;
   /** Refused commands of the node. Servers do not count them for each connection. */
   readonly times: number;
-  /** The longest time without one, ms. */
+  /** The longest time between two refusals. */
   readonly gapMs: number;
   /**
    * `failing`: the program does not work, even if other commands of it are executed. `doubtful`: the same, unless the
@@ -52,8 +52,8 @@ export interface RefusedSpan extends Pick<ServedSpan, 'node' | 'seenAt' | 'from'
 
 export class ProgramRecord {
   /**
-   * When it sent commands that were executed, waited in one such as BLPOP, or was subscribed; but not on a master that had
-   * been replaced. In the order of their start.
+   * The periods in which the program sent commands that were executed, waited in one such as BLPOP, or was subscribed;
+   * but not on a master that had been replaced. They are in the order of their start.
    */
   served: readonly ServedSpan[] = [];
   refused: readonly RefusedSpan[] = [];
@@ -61,21 +61,21 @@ export class ProgramRecord {
   readonly connections = new Map<string, number>();
   /** When each connection was first and last seen to wait for data. */
   readonly consumers = new Map<string, Pick<ServedSpan, 'from' | 'to'>>();
-  /** Since when the nodes that it used have responded without listing it, if they have. */
+  /** Since when the nodes that the program used have responded without listing it, if they have. */
   leftAt?: number | undefined;
   peakConnections = 0;
   /** Commands per second on each node since its connections there were opened, as of the first sample. */
   readonly usualRates = new Map<string, number>();
-  /** The nodes that listed it, but do not list client libraries. */
+  /** The nodes that listed the program, but do not list client libraries. */
   readonly nodesWithoutLibraryInfo = new Set<string>();
 
   constructor(readonly program: ProgramIdentity) {}
 }
 
-/** What a master did between two samples, after it had been replaced. */
+/** The commands that a master executed between two samples, after it had been replaced. */
 export interface StaleMasterWork {
   readonly commands: CounterDelta['commands'];
-  /** The programs that used it. */
+  /** The programs that used the master. */
   readonly programs: readonly ProgramIdentity[];
 }
 
@@ -86,7 +86,7 @@ interface LastSample extends IndexedSample {
   readonly attributor: RefusalAttributor<ProgramRecord>;
 }
 
-/** Turns what the nodes say about their clients several times a second into what happened to each program. */
+/** Turns the samples of the nodes' clients, several a second, into the history of each program. */
 export class ProgramLog {
   readonly succession: MasterSuccession;
   readonly trackers = new CommandStatsTrackers();
@@ -106,7 +106,7 @@ export class ProgramLog {
     return [...this.#programs.values()];
   }
 
-  /** @returns what the node did since the last sample, if it did that as a master that had been replaced */
+  /** @returns the node's work since the last sample, if it did that as a master that had been replaced */
   addSample(sample: NodeSample): StaleMasterWork | undefined {
     const { node, at, askedAt, clients } = sample;
     const previousSample = this.#lastSamples.get(node);
@@ -128,7 +128,7 @@ export class ProgramLog {
     );
     const delta = previousSample && counterDeltaBetween(previousSample, sample);
     if (replacedAt !== undefined && askedAt >= replacedAt) {
-      // Otherwise the counts include what it executed in time, or has received from its new master.
+      // Otherwise the counts include commands that the node executed in time, or has received from its new master.
       const isLate = sample.isMaster
         ? wasUnreachable || (previousSample?.askedAt ?? 0) >= replacedAt
         : wasUnreachable && !delta?.hasRestarted;
@@ -181,14 +181,14 @@ export class ProgramLog {
     return undefined;
   }
 
-  /** A node did not respond: its connections are of no use to anyone. */
+  /** Notes that a node did not respond, so that its connections are of no use to any program. */
   markUnreachable(node: string): void {
     this.#unreachableNodes.add(node);
     this.succession.markUnreachable(node);
     for (const { connections } of this.#programs.values()) connections.delete(node);
   }
 
-  /** Drops what ended before a time (ms since 1970), and programs that have not been seen since. */
+  /** Drops the spans that ended before a time (ms since 1970), and programs that have not been seen since. */
   forgetBefore(until: number): void {
     for (const [key, program] of this.#programs) {
       const isLater = ({ to }: { readonly to: number }) => to >= until;

@@ -26,10 +26,10 @@ import {
   wasServedBefore,
 } from './sampled-workloads';
 
-/** A program whose commands were refused this recently is still trying. ms */
+/** A program whose commands were refused this recently is still trying. */
 const MAX_REFUSAL_AGE_MS = 5000;
 
-/** What the samples show of each program. */
+/** Returns the evidence that the samples give for each program. */
 export function sampledEvidence(
   { records, trackers }: ProgramLog,
   dropped: readonly DroppedWrites[],
@@ -67,7 +67,7 @@ const isIncompleteIdentityOf = (identity: ProgramIdentity, fullIdentity: Program
   identity.library !== fullIdentity.library &&
   (identity.library === '' || fullIdentity.library.split(' ').includes(identity.library));
 
-/** How long a program must be served to count as steady: longer than the commands of its start take. ms */
+/** How long a program must be served to count as steady: longer than the commands of its start take. */
 const MIN_STEADY_DURATION_MS = 1500;
 
 /** Whether a program has been served for a while without a break, or at three separate times. */
@@ -81,9 +81,9 @@ export const worksSteadily = ({ served }: ProgramRecord): boolean =>
 /** A part of a program, with its longest break. */
 type ProgramPart = SampledWorkload &
   ReturnType<typeof longestBreak> & {
-    /** The master that it had not left when its time was up. */
+    /** The master that the part had not left when its time was up. */
     readonly strandedOn: string | undefined;
-    /** How many fewer connections it has than before. */
+    /** How many fewer connections the part has than before. */
     readonly missingConnections: number;
   };
 
@@ -145,14 +145,14 @@ function programEvidenceOf(
     refusals.findLast(
       (span) => span.kind === kind && beganAfterEvent(span, period) && isLasting(span, period),
     );
-  // It sends so seldom that not even the whole fault shows as a break.
+  // The program sends so seldom that not even the whole fault shows as a break.
   const isTooRare = parts.every(({ forMs }) => forMs === 0) && parts.some(({ strandedOn }) => strandedOn);
   const isBack = parts.length > 0 && !isTooRare && parts.every(({ isOver }) => isOver);
   const recentRefusal = refusals.findLast(
     ({ to, kind }) => kind !== 'doubtful' && until - to <= MAX_REFUSAL_AGE_MS,
   );
   const lastingFailure = parts.every(({ isOver }) => isOver) ? findLastingRefusal('failing') : undefined;
-  // One that was listed in several ways has reconnected, however short the break was.
+  // A program that was listed under several identities has reconnected, however short the break was.
   const reconnectedParts = parts.filter(({ forMs }) => forMs > 0 || record.listedAs.length > 1);
   const missingConnections = reconnectedParts.reduce(
     (sum, { missingConnections }) => sum + missingConnections,
@@ -178,7 +178,7 @@ function programEvidenceOf(
       ...(isTooRare ? [] : parts.toSorted((a, b) => b.forMs - a.forMs)).map((part) =>
         partEvidence(record, part, recentRefusal),
       ),
-      // It may have been idle before, or have used another shard.
+      // The program may have been idle before, or have used another shard.
       ...(lastingFailure && until - lastingFailure.from > PROGRAM_GONE_TIMEOUT_MS
         ? [refusedWorkEvidence(lastingFailure)]
         : []),
@@ -211,7 +211,7 @@ function programEvidenceOf(
 /** Samples show that connections are served, but not with what. */
 const UNLABELED_WORK = { label: undefined, isCertain: true, hasClientMoved: false } as const;
 
-/** @param refusal what the program still gets, if anything */
+/** @param refusal the error that the program still gets, if any */
 function partEvidence(
   { connections }: JoinedRecord,
   part: ProgramPart,
@@ -250,7 +250,10 @@ const refusedWorkEvidence = ({ node, code, from }: RefusedSpan): WorkEvidence =>
   connectedTo: node,
 });
 
-/** A master that has failed cannot be asked, so this is what the part's connections did there before. */
+/**
+ * A master that has failed cannot be asked, so the waits are inferred from what the part's connections did there
+ * before.
+ */
 function inferWaits(
   { consumers }: JoinedRecord,
   part: ProgramPart,
@@ -303,7 +306,7 @@ const beganAfterEvent = ({ from }: RefusedSpan, { at }: ObservationPeriod): bool
 const isLasting = ({ to, gapMs }: RefusedSpan, { until }: ObservationPeriod): boolean =>
   until - to <= gapMs + SAMPLE_GAP_TOLERANCE_MS;
 
-/** When a workload was served without getting errors as well. */
+/** Returns the periods in which a workload was served without getting errors as well. */
 function spansWithoutFailures(
   { served, refused }: SampledWorkload,
   period: ObservationPeriod,

@@ -19,7 +19,7 @@ export interface ObservationPeriod {
   /** The masters that a drill has broken. */
   readonly failed?: readonly string[];
   readonly held?: readonly AbsentMaster[];
-  /** How the commands of each program were doing when that time was up, by the program's key. */
+  /** The evidence of each program's commands when its time to move was up, by the program's key. */
   readonly workAtRelease?: ReadonlyMap<string, readonly WorkEvidence[]>;
 }
 
@@ -29,10 +29,13 @@ export interface AbsentMaster {
   readonly until: number;
 }
 
-/** Shorter pauses at the end of the observation may be coincidence. ms */
+/** Shorter pauses at the end of the observation may be coincidence. */
 export const PROGRAM_GONE_TIMEOUT_MS = 3000;
 
-/** What has to work for a program to work: one of its parts, on one shard. A subscription works on any. */
+/**
+ * One part of a program on one shard, which has to be served for the program to work. A subscription works on any
+ * shard.
+ */
 export interface SampledWorkload {
   readonly part: string;
   readonly shard: number | undefined;

@@ -4,13 +4,16 @@ import { isLoopback } from '../../../core/model/addresses/addresses';
 import { isProgramClient, type ListedClient, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 
-/** All that a sentinel sends while no failover is due. */
+/** The commands that a sentinel sends while no failover is due. */
 const SENTINEL_COMMAND = /^(?:NULL|auth|ping|info|client(?:\|setname)?|script(?:\|kill)?|subscribe|publish)$/;
 
-/** All that a replica sends before it is logged in, and what probes and our own attempts to log in send in a pod. */
+/**
+ * The commands that a replica sends before it is logged in, and that probes and our own attempts to log in send in a
+ * pod.
+ */
 const LOGIN_COMMAND = /^(?:NULL|auth|ping|info|client(?:\|setname)?)$/;
 
-/** One for commands, and one for the hello channel. */
+/** One connection for commands, and one for the hello channel. */
 const LINKS_PER_SENTINEL = 2;
 
 const isUnnamedClient = ({ name, library, command }: ListedClient, commandPattern: RegExp): boolean =>

@@ -1,4 +1,4 @@
-/** Commands that follow each other more closely count as one burst of work. ms */
+/** Commands that follow each other more closely count as one burst of work. */
 export const BURST_DURATION_MS = 200;
 
 /** Work can only be regular once it has come this many times. */
@@ -9,32 +9,32 @@ const RECENT_GAP_COUNT = 5;
 /** The number of bursts that are kept, to tell how reliable that rate is. */
 const MAX_BURSTS = 30;
 
-/** What would happen less often than this by chance is put down to the fault. */
+/** An outcome that would happen less often than this by chance is put down to the fault. */
 export const SIGNIFICANCE_LEVEL = 0.001;
 
-/** Irregular work is too rare to judge if a silence of this length could still be chance. ms */
+/** Irregular work is too rare to judge if a silence of this length could still be chance. */
 export const MAX_OVERDUE_DURATION_MS = 20_000;
 
 /** Gaps that differ by less than this factor come from a timer. Two gaps are easily alike by chance. */
 const MAX_TIMER_GAP_RATIO = { ofTwo: 1.06, ofMore: 1.2 };
 
-/** Work with shorter gaps than this shows to the second when it is interrupted. ms */
+/** If work has shorter gaps than this, its interruptions can be timed to the second. */
 const MAX_STEADY_INTERVAL_MS = 1000;
 
-/** How much later than usual evenly spaced work may come without having been held up, ms. */
+/** How much later than usual evenly spaced work may come without having been held up. */
 const LATENESS_TOLERANCE_MS = 500;
 
-/** After how long work is overdue that usually comes at least this often. ms */
+/** Returns the silence after which work is overdue, if it usually comes at least every `gapMs`. */
 export const overdueAfterMs = (gapMs: number): number => 2 * gapMs + 1000;
 
 /** The rate and timing of regular work before a fault, with which it is compared afterwards. */
 export interface Baseline {
   readonly perSecond: number;
-  /** After a longer silence, the work counts as stopped. ms */
+  /** After a longer silence, the work counts as stopped. */
   readonly overdueMs: number;
-  /** If it comes later than this, it was held up. ms */
+  /** Work that comes later than this was held up. */
   readonly lateMs: number;
-  /** Whether it comes so often or so evenly that its gaps measure an interruption. */
+  /** Whether the work comes so often or so evenly that its gaps measure an interruption. */
   readonly isSteady: boolean;
 }
 
@@ -52,7 +52,7 @@ function rateOf(bursts: readonly Burst[]): number {
   return ms > 0 ? (bursts.slice(0, -1).reduce((sum, { count }) => sum + count, 0) * 1000) / ms : 0;
 }
 
-/** The bursts that come independently of each other. Those in the first second of a batch are one occasion. */
+/** The bursts that come independently of each other. Those in the first second of a batch count as one. */
 function independentBurstsOf(bursts: readonly Burst[]): Burst[] {
   let batchAt = 0;
   return bursts.filter(({ at }, i) => {
@@ -93,12 +93,10 @@ export class ArrivalTimes {
     return true;
   }
 
-  /** How many bursts are kept. */
   get burstCount(): number {
     return this.#bursts.length;
   }
 
-  /** When the oldest kept burst began. */
   get oldestBurstAt(): number {
     return this.#bursts[0]?.at ?? Number.NEGATIVE_INFINITY;
   }
@@ -111,7 +109,8 @@ export class ArrivalTimes {
   get medianGapMs(): number {
     const gaps = this.#recentGaps.sort((a, b) => a - b);
     const median = gaps[Math.floor(gaps.length / 2)] ?? 0;
-    // A command every 10 ms is recorded as one burst every BURST_MS. Those gaps are no real pauses, so the rate counts.
+    // A command every 10 ms is recorded as one burst every BURST_DURATION_MS. Those gaps are no real pauses, so the
+    // rate counts.
     return median < 2 * BURST_DURATION_MS ? Math.min(median, 1000 / this.perSecond) : median;
   }
 
@@ -119,7 +118,7 @@ export class ArrivalTimes {
     return rateOf(this.#bursts.slice(-1 - RECENT_GAP_COUNT));
   }
 
-  /** The rate of its slower half, which neither a busy start nor one peak raises. */
+  /** The rate of the slower half of the bursts, which neither a busy start nor one peak raises. */
   get sustainedPerSecond(): number {
     const middle = Math.floor(this.burstCount / 2);
     return Math.min(rateOf(this.#bursts.slice(0, middle + 1)), rateOf(this.#bursts.slice(middle)));
@@ -142,7 +141,7 @@ export class ArrivalTimes {
     return { perSecond: rateOf(bursts), forMs: (bursts.at(-1)?.at ?? 0) - (bursts[0]?.at ?? 0) };
   }
 
-  /** Whether it has come several times, and is not overdue. */
+  /** Whether the work has come several times, and is not overdue. */
   isOngoing(now: number): boolean {
     return this.burstCount >= MIN_REGULAR_BURSTS && now - this.lastAt <= overdueAfterMs(this.longestGapMs);
   }
@@ -196,7 +195,10 @@ export class ArrivalTimes {
   }
 }
 
-/** How long work is watched before a fault, in ms: long enough to see three times what comes every second, or every two. */
+/**
+ * How long work is watched before a fault: long enough for three arrivals of work that comes every second, or every
+ * two.
+ */
 export const BASELINE_DURATION_MS = { oneLoop: 3300, mixed: 6500 } as const;
 
 /** Whether the work of a program needs more watching before a fault. Commands that always come together are one loop. */

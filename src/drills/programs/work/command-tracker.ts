@@ -6,14 +6,14 @@ import { ArrivalTimes, type Baseline } from './arrival-times';
 /** Work is slower than before below these shares of its rate. The rate alone also depends on how busy the machine is. */
 const SLOWDOWN_THRESHOLDS = { withFewerConnections: 0.65, otherwise: 0.2 };
 
-/** How long it takes to measure a rate, ms. */
+/** How long it takes to measure a rate. */
 const MIN_RATE_DURATION_MS = 1500;
 
 /** When a topology could serve programs again after a fault. Times are in ms since 1970. */
 export interface Recovery {
-  /** Infinite until then. */
+  /** Infinite until the recovery. */
   readonly at: number;
-  /** When it first served this program's work on this shard again. */
+  /** When the topology first served this program's work on this shard again. */
   readonly servedAt: number;
 }
 
@@ -26,16 +26,17 @@ export class CommandTracker {
   readonly replies = new ReplyStats();
   /** The command's rate and timing before the fault; undefined unless it was regular then. */
   baseline: Baseline | undefined;
-  /** Whether the command had been served at all before the fault. */
   wasServedBeforeFault = false;
   node: string | undefined;
-  /** Whether it has met an error or a broken connection since it was last served. */
+  /** Whether the command has met an error or a broken connection since it was last served. */
   isInTrouble = false;
-  /** Whether it has had nothing to do, like the writes to a cache without misses. It is then not late either. */
+  /**
+   * Whether the command has had nothing to do, like the writes to a cache without misses. It is then not late either.
+   */
   isIdle = false;
   #beforeFault = { gapMs: 0, perSecond: 0, at: 0 };
   #outage = { from: 0, ms: 0 };
-  /** Its highest rate since the recovery. Work that was back in full may get less for reasons of its own. */
+  /** The highest rate since the recovery. Work that was back in full may slow down for reasons of its own. */
   #bestPerSecond = 0;
 
   constructor(
@@ -65,7 +66,8 @@ export class CommandTracker {
       return;
     const { perSecond, forMs } = this.arrivals.rateSince(recovery.at);
     if (forMs >= MIN_RATE_DURATION_MS) this.#bestPerSecond = Math.max(this.#bestPerSecond, perSecond);
-    // The program's first work shows when its client was back. This only adds to that if it came clearly later.
+    // The program's first work shows when its client was back. This command only adds an outage if it came clearly
+    // later.
     const { gapMs } = this.#beforeFault;
     const isLate =
       !this.isIdle &&
@@ -75,7 +77,7 @@ export class CommandTracker {
     if (isLate && outageMs > this.#outage.ms) this.#outage = { from: lastAt + gapMs, ms: outageMs };
   }
 
-  /** Takes in an error, which is an answer like any other if it is usual. */
+  /** Takes in an error, which counts as served if it is a usual one. */
   noteError(node: string, at: number, code: string, recovery: Recovery, count = 1): void {
     this.replies.noteError(code, node, at, count, at >= recovery.at);
     if (this.replies.isUsualError(code)) this.noteServed(node, at, 'error', recovery, count);

@@ -3,10 +3,10 @@ import type { ForwardedCommand } from '../exchange';
 import { ArrivalTimes } from './arrival-times';
 import { SUBSCRIBE_KIND } from './work-kinds';
 
-/** Overdue work may only have been held up by a busy machine. This much later, it counts as finished. ms */
+/** Overdue work may only have been held up by a busy machine. This much later, it counts as finished. */
 const FINISHED_WORK_GRACE_MS = 3000;
 
-/** A consumer whose wait has ended this recently is about to wait again. ms */
+/** A consumer whose wait has ended this recently is about to wait again. */
 const CONSUMER_GAP_TOLERANCE_MS = 1000;
 
 /**
@@ -14,11 +14,9 @@ const CONSUMER_GAP_TOLERANCE_MS = 1000;
  * one blocking command; in a cluster, on one shard. It times interruptions from the commands that waited. Times are in ms since 1970.
  */
 export class Workload {
-  /** Its latest command and key. */
   lastCommand: Pick<ForwardedCommand, 'name' | 'key' | 'blockMs'> = { name: '', key: undefined };
-  /** The latest key of each of its commands. */
   readonly lastKeyByCommand = new Map<string, string | undefined>();
-  /** Whether it waits for data, so that a late reply is no trouble. */
+  /** Whether the workload waits for data, so that a late reply is no trouble. */
   readonly waitsForData: boolean;
   /** Which node last served it, and when. */
   node: string | undefined;
@@ -29,18 +27,18 @@ export class Workload {
   refusal:
     | { readonly node: string; readonly code: string; readonly times: number; readonly at: number }
     | undefined;
-  /** Whether it was going on when the fault began, and so has to go on afterwards. */
+  /** Whether the workload was going on when the fault began, and so has to go on afterwards. */
   isExpected = false;
   /** The longest usual time between its commands before the fault, ms. */
   usualGapMs = 0;
-  /** A longer silence is no chance, ms. */
+  /** A longer silence cannot be chance. */
   overdueMs = 0;
   /** Its commands per second before the fault. */
   usualRate = 0;
   /** How many connections were blocked or subscribed when the fault began, and the most at a time since the recovery. */
   waitersBeforeFault = 0;
   waitersAfterRecovery = 0;
-  /** How many of the connections that were open then had ever waited in it. */
+  /** How many of the connections that were open when the fault began had ever waited in this workload. */
   connectionsBeforeFault = 0;
   longestOutage = { from: 0, ms: 0 };
   /** How many more of its commands may only have been resent. */
@@ -51,7 +49,7 @@ export class Workload {
   readonly #arrivals = new ArrivalTimes();
   /** Whether the time until its next success is an interruption. Work that comes at random may simply not be due. */
   #measuresOutages = true;
-  /** How it was doing before it was presumed to be served. */
+  /** The state before `presumeServed`, which `undoPresumeServed` restores. */
   #stateBeforePresumed: Pick<Workload, 'node' | 'servedAt' | 'troubleSince' | 'refusal'> | undefined;
 
   constructor(
@@ -98,7 +96,7 @@ export class Workload {
     return this.waitsForData ? 'blocking' : 'command';
   }
 
-  /** Whether it has yet to show that it works after the fault. */
+  /** Whether the workload has yet to show that it works after the fault. */
   isUnrecovered(recoveredAt: number): boolean {
     if (this.troubleSince !== undefined) return true;
     return (
@@ -106,7 +104,7 @@ export class Workload {
     );
   }
 
-  /** Whether it has come several times, and is not overdue. */
+  /** Whether the work has come several times, and is not overdue. */
   isRegular(now: number): boolean {
     return this.#arrivals.isOngoing(now);
   }
@@ -151,7 +149,7 @@ export class Workload {
     this.refusal = { node, code, at, times: (this.refusal?.times ?? 0) + 1 };
   }
 
-  /** A client without a connection keeps its commands to itself, so it counts as waiting from when the next one is due. */
+  /** A client without a connection holds its commands back, so it counts as waiting from when the next one is due. */
   noteDisconnect(): void {
     if (this.isExpected && !this.waitsForData)
       this.noteFailure(Math.max(this.#faultAt, this.servedAt + this.#dueAfterMs));
@@ -169,13 +167,13 @@ export class Workload {
     this.#stateBeforePresumed = previousState;
   }
 
-  /** The node has refused that command. */
+  /** Undoes `presumeServed`, because the node has refused the command. */
   undoPresumeServed(node: string): void {
     if (this.node === node) Object.assign(this, this.#stateBeforePresumed);
     this.#stateBeforePresumed = undefined;
   }
 
-  /** It has had nothing to send, so its trouble lasted only until it could have been served. */
+  /** The workload has had nothing to send, so its trouble lasted only until it could have been served. */
   endTrouble(at: number): void {
     if (this.#measuresOutages && this.troubleSince !== undefined) this.#noteOutage(this.troubleSince, at);
     this.troubleSince = undefined;

@@ -1,4 +1,4 @@
-/** What can be wrong with an exercise whose fields all have the right types. */
+/** Finds what can be wrong with an exercise whose fields all have the right types. */
 
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -35,7 +35,10 @@ type FieldPath = FieldProblem['path'];
 
 const PLACEHOLDER_PARTS = ['host', 'port', 'id'];
 
-/** Also what is only meant as a placeholder, such as `<replika1.host>`, which would otherwise be sent as it is. */
+/**
+ * This also matches text that is only meant as a placeholder, such as `<replika1.host>`, which would otherwise be sent
+ * as it is.
+ */
 const PLACEHOLDER_LIKE_PATTERN = new RegExp(
   String.raw`${EXERCISE_PLACEHOLDER.source}|<([\w-]+)\.(${PLACEHOLDER_PARTS.join('|')})>`,
   'g',

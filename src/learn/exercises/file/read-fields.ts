@@ -33,7 +33,9 @@ const limitsOf = (schema: Schema): number[] =>
 
 const fieldNameAt = (path: FieldPath): string => String(path.findLast((step) => typeof step === 'string'));
 
-/** Rewrites what can have only one meaning, such as one item for a list, and adds what is wrong to `problems`. */
+/**
+ * Normalizes input that can have only one meaning, such as one item for a list, and adds what is wrong to `problems`.
+ */
 export function readFields(
   schema: Schema,
   input: unknown,

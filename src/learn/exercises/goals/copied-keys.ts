@@ -4,7 +4,10 @@ import { text } from '../../../core/model/text';
 import { dataNodes, keyCountOf, mastersOf } from '../../../core/model/topology';
 import { type GoalCheck, shortcomingForNodes } from './shortcoming';
 
-/** However many keys a node has when it is next seen as a master. Unlike a replica's count, it changes with no write. */
+/**
+ * Stands for however many keys a node has when it is next seen as a master. Unlike a replica's real count, it does not
+ * change with each write.
+ */
 const ALL_KEYS = Number.MAX_SAFE_INTEGER;
 
 function updateCopiedKeys(
@@ -21,7 +24,7 @@ function updateCopiedKeys(
   return previous && { history, count: Math.min(previous.count, server.keys) };
 }
 
-/** What is known about copied keys, brought up to date with the nodes' answers. */
+/** Returns the copied keys of each node, brought up to date with the nodes' answers. */
 export function copiedKeysIn(snapshot: TopologySnapshot): Readonly<Record<string, CopiedKeys>> {
   const { shape, exercise } = snapshot;
   // Sentinels have promoted a replica, even if it shows no sign of that after a restart.

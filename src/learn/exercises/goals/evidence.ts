@@ -5,7 +5,7 @@ import { observedRole, sentinelViewsOf } from '../../../core/model/topology';
 import { checkSlotsAreShared } from './cluster-goals';
 import { isStepReached } from './progress';
 
-/** What the report of each exercise shows, in this order. The ids are stored in transcripts. */
+/** The evidence that the report of each exercise shows, in this order. The ids are stored in transcripts. */
 export const EVIDENCE_IDS_BY_SHAPE = {
   replication: ['unlinked', 'linked', 'copied', 'refused'],
   sentinel: ['linked', 'config', 'quorum', 'log', 'promoted', 'rejoined', 'copiedAgain'],
@@ -22,8 +22,9 @@ export const hasFailedOver = ({ nodes }: TopologySnapshot): boolean =>
   nodes.flatMap(sentinelViewsOf).some(({ configEpoch }) => configEpoch > 0);
 
 /**
- * Whether the servers now show this. It does not wait for a tick, because pasted commands can run ahead of the steps.
- * @param collectedIds what has been recorded so far
+ * Whether the servers' state shows this evidence. It does not wait for a step to be ticked, because pasted commands can
+ * run ahead of the steps.
+ * @param collectedIds the evidence that has been recorded so far
  */
 export function isEvidenceObservable(
   id: EvidenceId,

@@ -1,7 +1,10 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { masterOf, observedRole, replicationOf } from '../../../core/model/topology';
 
-/** What the learner is told to configure. After a split vote, sentinels wait for twice the failover timeout. */
+/**
+ * The settings that the learner is told to configure. After a split vote, sentinels wait for twice the failover
+ * timeout.
+ */
 export const EXERCISE_SENTINEL_SETTINGS = {
   quorum: 2,
   downAfterMs: 5000,

@@ -25,7 +25,7 @@ import {
 } from './sentinel-goals';
 import { checkAllRespond, firstFailing, type GoalCheck, type Shortcoming } from './shortcoming';
 
-/** What each step asks for, after what it builds on. */
+/** The check of each step, which follows the checks of the state that the step builds on. */
 const CHECKS_BY_STEP = {
   firstReplica: checkOneReplica,
   secondReplica: checkAllReplicate,
@@ -48,7 +48,7 @@ const CHECKS_BY_STEP = {
   ),
 } satisfies Record<BuiltInStepId, GoalCheck>;
 
-/** What keeps a step from being done, and what to try; empty if the servers are in its state. */
+/** Returns what keeps a step from being done, and what to try; empty if the servers are in the step's state. */
 export const findShortcomings = (step: BuiltInStepId, snapshot: TopologySnapshot): readonly Shortcoming[] =>
   CHECKS_BY_STEP[step](snapshot);
 

@@ -68,7 +68,7 @@ function findLinkShortcomings(node: NodeSnapshot, snapshot: TopologySnapshot): S
       ),
       affected,
     );
-  // If no master is at the top, the mistake is further up. In a loop, its first node speaks for all.
+  // If no master is at the top, the mistake is further up. A loop is reported only for its first node.
   const upstream = replicationChainOf(node, snapshot);
   const loop = snapshot.nodes.filter((one) => upstream.includes(one));
   if (!affected.includes(source) || loop[0] !== node) return [];

@@ -74,7 +74,6 @@ function explainWrongView(
   );
 }
 
-/** Whether a sentinel monitors a master as the exercise asks. */
 export function monitorsAsExerciseAsks(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   const view = exerciseViewOf(node);
   return view !== undefined && Boolean(view.masterRunId) && !explainWrongView(node, view, snapshot);

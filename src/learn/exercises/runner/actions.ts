@@ -35,10 +35,10 @@ import {
 } from './commands';
 import { requirePlanNodes } from './plan-nodes';
 
-/** Enough for a failover after a split vote, on a busy machine. ms */
+/** Enough for a failover after a split vote, on a busy machine. */
 export const EXERCISE_CHECK_TIMEOUT_MS = 90_000;
 
-/** WAIT and a paused write take their time. ms */
+/** WAIT and a paused write take their time. */
 const REPLY_TIMEOUT_MS = 30_000;
 
 export interface ActionRunnerOptions {

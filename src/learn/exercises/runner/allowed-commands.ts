@@ -1,7 +1,7 @@
 /**
- * What an exercise may send. Its file may be anybody's, so these are lists of what is known to stay within the topology: no
- * scripts, modules, files or logins, and no address but those of its nodes. PUBLISH is missing because sentinels dial
- * what they hear on a channel.
+ * The commands that an exercise may send. Its file may be anybody's, so these are lists of what is known to stay within
+ * the topology: no scripts, modules, files or logins, and no address but those of its nodes. PUBLISH is missing because
+ * sentinels dial the addresses that they hear on a channel.
  */
 
 import { isCommand } from '../../../core/model/parse/typed-command';
@@ -112,9 +112,9 @@ const NODE_NAME_SOURCE = String.raw`(?:current-master|(?:master|replica|sentinel
 const HOST_PLACEHOLDER = new RegExp(String.raw`^<${NODE_NAME_SOURCE}\.host>$`);
 const PORT_PLACEHOLDER = new RegExp(String.raw`^<${NODE_NAME_SOURCE}\.port>$`);
 
-/** Where a command takes a host, which its port follows. */
+/** The indexes of the arguments in which a command takes a host, which its port follows. */
 function hostArgIndexes(args: readonly string[]): number[] {
-  // Its options come in any order.
+  // FAILOVER takes its options in any order.
   if (isCommand(args, 'FAILOVER')) return args.flatMap((word, i) => (/^to$/i.test(word) ? i + 1 : []));
   return isCommand(args, 'REPLICAOF NO ONE', 'SLAVEOF NO ONE') ? [] : [hostArgIndex(args) ?? []].flat();
 }

@@ -18,7 +18,10 @@ export interface CheckResult {
   readonly seen: readonly RecordedReply[];
 }
 
-/** Asks the servers, and changes nothing on them. What cannot be asked does not pass. @throws Cancelled */
+/**
+ * Queries the servers, and changes nothing on them. A check whose server cannot be queried does not pass.
+ * @throws Cancelled
+ */
 export async function runExerciseChecks(
   app: Application,
   topology: TopologySnapshot,
@@ -43,7 +46,7 @@ export async function runExerciseChecks(
   return { seen };
 }
 
-/** What shows that a check passes, or else why it does not. */
+/** The replies that show that a check passes, or else why it does not. */
 type CheckVerdict = RecordedReply[] | Text;
 
 async function checkReplies(

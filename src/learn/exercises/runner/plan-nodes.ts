@@ -1,4 +1,4 @@
-/** Finds the nodes that a plan speaks of. No I/O: the dashboard shows commands with it. */
+/** Finds the nodes that a plan names. It does no I/O, because the dashboard shows commands with it. */
 
 import { EXERCISE_PLACEHOLDER, type NodeSelector } from '../../../core/model/exercise-plan';
 import { notesOf } from '../../../core/model/exercise-progress';

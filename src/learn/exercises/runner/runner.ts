@@ -128,7 +128,8 @@ export async function runStepActions(
 }
 
 /**
- * Ticks the open step if its checks pass. Built-in checks need no call: the store applies them to each answer of the nodes.
+ * Ticks the open step if its checks pass. Built-in checks need no call: the store applies them to each answer of the
+ * nodes.
  * @returns why a check fails; undefined if none does, or if the step awaits the learner
  * @throws Failure, Cancelled
  */
@@ -198,7 +199,7 @@ export async function doExerciseStep(
   await waitForStep(app, topologyId, index, operation);
 }
 
-/** A look queries the nodes, which would call for the next one. ms */
+/** A check queries the nodes, and their answers would trigger the next check at once. */
 const CHECK_INTERVAL_MS = 500;
 
 /**

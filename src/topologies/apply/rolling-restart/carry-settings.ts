@@ -30,13 +30,13 @@ import {
 import type { Rollout } from './hand-over';
 import { isDataNode } from './restart-plan';
 
-/** What a replica lacks of the settings and users that its master was given by hand. Contains passwords. */
+/** The settings and users that a master was given by hand, and that its replica lacks. Contains passwords. */
 export interface SettingsTransfer {
   readonly master: NodeSnapshot;
   readonly replica: NodeSnapshot;
   readonly config: ReadonlyMap<string, string>;
   readonly users: ReadonlyMap<string, readonly string[]>;
-  /** Settings in which the two go on differing. */
+  /** The names of the settings in which the two will still differ. */
   readonly stillDiffering: readonly string[];
 }
 
@@ -117,7 +117,10 @@ export function transferRemarks({
   ].flatMap((remark) => remark || []);
 }
 
-/** A replica as it will be once it has what it lacks, and has restarted, after which it copies what it has rejected. */
+/**
+ * A replica as it will be once it has the transferred settings and has restarted, after which it copies the writes that
+ * it has rejected.
+ */
 export function withTransferredSettings(
   transfers: readonly SettingsTransfer[],
   replica: FailoverParticipant,
@@ -136,7 +139,11 @@ export function withTransferredSettings(
   };
 }
 
-/** Sets and saves what a replica lacks. @returns notes, also on what it refused @throws Failure, and connection errors */
+/**
+ * Sets and saves the settings that a replica lacks.
+ * @returns remarks, also on the settings that it refused
+ * @throws Failure, and connection errors
+ */
 export async function transferSettings(
   { monitor, operation }: Rollout,
   transfer: SettingsTransfer,

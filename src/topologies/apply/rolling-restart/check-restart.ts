@@ -229,7 +229,7 @@ async function tryConfigurations(rollout: Rollout): Promise<TriedConfigurations>
   return { trials, revertingIds, settings: reported.findLast(Boolean) ?? new Map() };
 }
 
-/** What a rolling restart and replication need. `rename-command` can take them away. */
+/** The commands that a rolling restart and replication need. `rename-command` can take them away. */
 const REQUIRED_COMMANDS = [
   'CONFIG',
   'INFO',
@@ -349,7 +349,7 @@ async function tryData(
       const oldImage = requireContainer(node).image;
       const isFirst = !firstDowngradeTests.has(oldImage);
       const firstResult = await getOrCreate(firstDowngradeTests, oldImage, testDowngrade);
-      // One shard settles that there is no way back. That there is one depends on the data of each.
+      // One shard is enough to show that a downgrade is impossible. That it is possible depends on the data of each.
       const downgrade = isFirst || !firstResult.isPossible ? firstResult : await testDowngrade();
       return { source: node.name, image, notes: remarks, downgrade };
     });

@@ -77,8 +77,8 @@ export function waitUntilSettled(
 }
 
 /**
- * Not empty while a master hands over. It tells our unfinished failover from roles that a user has arranged. It is
- * outside the volume, so it goes away with the container.
+ * A file that is not empty while a master hands over. It tells our unfinished failover from roles that a user has
+ * arranged. It is outside the volume, so it goes away with the container.
  */
 const HANDOVER_MARK_FILE = '.topology-handover';
 
@@ -100,7 +100,7 @@ export async function findInterruptedMasters(
 /**
  * Fails a master over to a replica that has restarted.
  * @param vet runs while writes are paused and the replica has caught up; if it throws, the master stays
- * @returns what the user has to know about it
+ * @returns remarks on the failover
  * @throws Failure, Cancelled
  */
 export async function handOver(

@@ -41,7 +41,8 @@ export async function countRejectedCommands(
 }
 
 /**
- * The last such command in the server's words; undefined if there is none. Its log still has it after CONFIG RESETSTAT.
+ * The server's message about the last command that it rejected; undefined if there is none. Its log still has it after
+ * CONFIG RESETSTAT.
  * @param containerId by default the one in the snapshot
  * @throws Failure, NoRoute, NoReply, ServerError
  */
@@ -73,7 +74,10 @@ const serverBuildOf = (node: NodeSnapshot, info: Info): string => {
 export class ReplicaComparer {
   /** By the id of a replica: the writes that its master had run before it restarted. */
   readonly #writesBefore = new Map<string, string | undefined>();
-  /** Each is a program that has loaded the result of some writes, and was then found to have the same data. */
+  /**
+   * Each entry is a server build that has loaded the result of some writes, and was then found to have the same data as
+   * its master.
+   */
   readonly #comparedLoads = new Set<string>();
 
   constructor(
@@ -87,8 +91,9 @@ export class ReplicaComparer {
   }
 
   /**
-   * A replica that has only what it loaded from its master is proven if it runs the master's program, or if its program has
-   * loaded this very data correctly before. The caller checks that it has rejected no command.
+   * Compares a replica with its master. A replica that has only what it loaded from its master needs no comparison if
+   * it runs the master's build, or if its build has loaded this very data correctly before. The caller checks that it
+   * has rejected no command.
    * @throws Failure, Cancelled, and connection errors
    */
   async compare(master: NodeSnapshot, replica: NodeSnapshot): Promise<ReplicaComparison> {

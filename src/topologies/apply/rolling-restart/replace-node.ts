@@ -141,7 +141,7 @@ const notRespondingFailure = (node: NodeSnapshot, error: unknown): Failure =>
 export interface ReplacementOptions {
   readonly difference: ContainerDifference;
   readonly fill: (newId: string, signal: AbortSignal) => Promise<void>;
-  /** Only for a replica: its next server would not load one. */
+  /** Only for a replica: its next server would not load a snapshot. */
   readonly needsNoSnapshot?: boolean;
   /** Runs once the data is saved. If it throws, the node keeps running. */
   readonly beforeStop?: () => Promise<void>;

@@ -28,7 +28,7 @@ export interface RestartAllResult {
 /** A change was given up before any master had it, and the replicas are as they were. */
 export class ChangeRolledBack extends Failure {}
 
-/** Its topology is the one before the first restart. */
+/** The state of a rolling restart. Its topology is the one before the first restart. */
 interface RestartRun extends Rollout<Provisioner> {
   /** Ids of the nodes that lack the change. */
   readonly pendingIds: Set<string>;
@@ -43,7 +43,7 @@ interface RestartRun extends Rollout<Provisioner> {
 /**
  * Restarts nodes one at a time. No step follows until each restarted replica has proven to have its master's data.
  * @param nodeIds the nodes that lack the change
- * @throws BackedOut, Failure, Cancelled, and connection errors
+ * @throws ChangeRolledBack, Failure, Cancelled, and connection errors
  */
 export async function restartAll(
   rollout: Rollout<Provisioner>,
@@ -73,7 +73,7 @@ export async function restartAll(
         ))
       )
         continue;
-      // They were held back since their restart.
+      // The restarted replicas have been barred from promotion since their restart.
       for (const { what } of await releaseHolds(rollout, initialTopology.id)) run.notes.push(what);
       const topology = await waitUntilSettled(monitor, initialTopology, pendingIds, operation.signal);
       const step = nextRestartStep(topology, pendingIds);
@@ -124,7 +124,7 @@ const describeRejectedWrites = (replica: NodeSnapshot, master: NodeSnapshot): Te
 
 /**
  * Checks the replicas that have the change. One that differs for another reason than the change gets one new copy.
- * @returns false if one was restarted for that
+ * @returns false if a replica was restarted for that
  * @throws ReplicaDiffers
  */
 async function verifyReplicas(run: RestartRun, topology: TopologySnapshot): Promise<boolean> {

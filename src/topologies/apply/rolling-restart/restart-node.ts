@@ -42,7 +42,7 @@ import { CONF_AFTER_FILE, CONF_BEFORE_FILE } from './put-back';
 import { type ReplacementOptions, replaceNode } from './replace-node';
 import { isDataNode, needsImage, type RestartChange } from './restart-plan';
 
-/** Outside the volume, so it goes away with the container. */
+/** The file that holds a replica's predecessor. It is outside the volume, so it goes away with the container. */
 const PREDECESSOR_FILE = '.topology-predecessor';
 
 const predecessorSchema = z.object({
@@ -55,8 +55,9 @@ const predecessorSchema = z.object({
 });
 
 /**
- * What a replica was before it got a change ahead of its master. It cannot return with its present files, which the old
- * server may be unable to read. But it can with these, and with a new copy of the master's data.
+ * The image and configuration that a replica had before it got a change ahead of its master. It cannot go back with its
+ * present files, which the old server may be unable to read. But it can with these, and with a new copy of the master's
+ * data.
  */
 type Predecessor = z.infer<typeof predecessorSchema>;
 
@@ -99,14 +100,14 @@ interface NodeRestart extends Rollout<Provisioner> {
   readonly pendingIds: ReadonlySet<string>;
   /** For a replica: it gives up its files, and copies its master. */
   readonly startsEmpty?: boolean;
-  /** For a replica: what it becomes again. */
+  /** For a replica: the image and configuration that it goes back to. */
   readonly predecessor?: Predecessor;
 }
 
 /**
  * Gives a node a new container with the change. If its server does not start, the old container and configuration are
  * restored. Once the node saves its data, this cannot be canceled.
- * @returns what the user has to know about it
+ * @returns remarks for the user
  * @throws Failure, Cancelled, and connection errors
  */
 export async function restartNode(node: NodeSnapshot, restart: NodeRestart): Promise<Text[]> {

@@ -8,7 +8,7 @@ import { distinctBy } from '../../../core/model/util/collections';
 import { successorIn } from '../../failover/plan-failover';
 import type { SettingValues } from '../settings';
 
-/** What is different about the nodes after a rolling restart. */
+/** The differences that the nodes have after a rolling restart. */
 export interface RestartChange {
   readonly image?: string | undefined;
   /** For data nodes only. */
@@ -21,13 +21,13 @@ export interface RestartCheck {
   readonly canDowngrade: boolean | undefined;
   /** The consequences that the trials have shown. */
   readonly notes: readonly Text[];
-  /** What was tried, and what that did to the nodes. Only of interest before the change. */
+  /** The tests that were made, and their effects on the nodes. Only of interest before the change. */
   readonly trialRemarks?: readonly Text[];
-  /** What a server reports for the changed directives; undefined if nothing could be tried yet. */
+  /** The values that a server reports for the changed directives; undefined if nothing could be tried yet. */
   readonly settings?: SettingValues;
 }
 
-/** Each shard and each step has its notes, and many say the same. */
+/** Removes duplicates. Each shard and each step has its remarks, and many say the same. */
 export const distinctTexts = (texts: readonly Text[]): Text[] => distinctBy(texts, render);
 
 /** Podman lists images with their registry and tag. */
@@ -56,8 +56,8 @@ export type RestartStep =
   | { readonly kind: 'failover'; readonly node: NodeSnapshot; readonly to: NodeSnapshot };
 
 /**
- * Replicas come first, because a new server reads what an old master sends, but not the reverse. That also makes a master
- * that was just failed over the next to restart.
+ * The next step of a rolling restart. Replicas come first, because a new server reads what an old master sends, but not
+ * the reverse. That also makes a master that was just failed over the next to restart.
  * @param pendingIds ids of the nodes that lack the change
  */
 export function nextRestartStep(

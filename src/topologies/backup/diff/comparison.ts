@@ -42,7 +42,10 @@ const SMALL_KEY_BYTES = 1024;
 
 const NO_LINES = Buffer.alloc(0);
 
-/** Keeps a backup loaded while `act` runs. @throws Failure, Cancelled; what `act` throws */
+/**
+ * Keeps a backup loaded while `action` runs.
+ * @throws Failure, Cancelled; what `action` throws
+ */
 export async function withBackupComparison<T>(
   work: Work,
   backup: Backup,
@@ -128,8 +131,9 @@ export class BackupComparison {
   }
 
   /**
-   * How the topology has the keys of a temporary server. `extra` is for one that has expired there.
-   * @param onPresent is told how many of the keys a master certainly has
+   * Compares the keys of a temporary server with the topology. `extra` is for a key that has expired on the temporary
+   * server.
+   * @param onPresent is called with how many of the keys a master certainly has
    * @throws MastersChanged, Failure, Cancelled, and connection errors
    */
   async compare(
@@ -142,7 +146,10 @@ export class BackupComparison {
     return queryOwners(target, page, (owned) => this.#compareOwned(source, owned, onPresent));
   }
 
-  /** What a master has under these names now, exactly enough to notice a later change. @throws as compare */
+  /**
+   * Digests of these keys on a master now, exact enough to notice a later change.
+   * @throws as compare
+   */
   async fingerprints(master: ConnectedServer, page: KeyPage): Promise<DigestLine[]> {
     const side = await this.sideOf(master);
     const request = { db: page.db, horizon: 0, signal: this.signal };

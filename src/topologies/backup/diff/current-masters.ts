@@ -20,7 +20,7 @@ export class MastersChanged extends Failure {
   }
 }
 
-/** What servers reply during a failover or a slot move, to a command or within a script. */
+/** The errors with which servers reply during a failover or a slot move, to a command or within a script. */
 const TRANSIENT_ERROR_PATTERN =
   /\b(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|LOADING|READONLY|MASTERDOWN|UNBLOCKED|NOREPLICAS)\b|non local key|cluster is down|migrat|replica instances/;
 
@@ -68,9 +68,9 @@ export class CurrentMasters {
   }
 
   /**
-   * Runs `act`, and again with the new masters if a failover or a slot move gets in its way.
+   * Runs `action`, and again with the new masters if a failover or a slot move gets in its way.
    * @param canRetry false once repeating cannot help, whatever the masters do
-   * @throws what `act` throws; Failure if the topology does not settle; Cancelled
+   * @throws what `action` throws; Failure if the topology does not settle; Cancelled
    */
   async retry<T>(action: (target: RestoreTarget) => Promise<T>, canRetry: () => boolean): Promise<T> {
     const { signal, step } = this.work.operation;

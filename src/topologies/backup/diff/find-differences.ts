@@ -29,7 +29,10 @@ export interface KeyDifference {
   readonly key: ByteString;
   readonly inBackup: ValuePreview | undefined;
   readonly inTopology: ValuePreview | undefined;
-  /** Of the topology's value. A restore of this key replaces no other value than that. Undefined if it had none. */
+  /**
+   * The digest of the topology's value. A restore of this key replaces no other value than that. Undefined if it had
+   * none.
+   */
   readonly fingerprint: DigestLine | undefined;
 }
 
@@ -105,7 +108,7 @@ class DifferenceSearch {
       text('Looking for keys that the backup lacks: {0} checked', formatCount(count)),
     );
     const coveredSlotFlags = this.#coveredSlotFlags();
-    // If nobody has written, and all keys of the topology were met, it has no others.
+    // If nobody has written, and every key of the topology was found in the backup, the topology has no other keys.
     const hasNoOthers =
       this.#presentKeyCount === stateBefore.keys && (await this.#readState()).writes === stateBefore.writes;
     if (!hasNoOthers)
@@ -175,7 +178,7 @@ class DifferenceSearch {
     await forEachWithReadAhead(
       scanPages(side, databases, comparison.signal),
       async ({ db, keys }) => {
-        // No client sees what a master has left in the slots of another.
+        // No client sees the keys that a master has left in the slots of another.
         const visible = keys.filter(
           (key) => coveredSlotFlags[slotOf(key)] === 1 && target.ownerOf(key) === master,
         );

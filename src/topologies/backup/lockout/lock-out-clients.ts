@@ -78,10 +78,10 @@ async function findLockoutObstacle(monitor: ServerAccess, { id, name }: NodeSnap
 type LockoutOptions = Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'nodes'>;
 
 /**
- * Runs `act` while only the connections of `to` can read or write. If this process dies, a note lets the next
- * command end that.
+ * Runs `action` while only the connections of the restore's target can read or write. If this process dies, a note lets
+ * the next command end that.
  * @returns its result, and a sentence for each node that may still refuse clients
- * @throws what `act` throws; Failure, NoRoute, NoReply
+ * @throws what `action` throws; Failure, NoRoute, NoReply
  */
 export async function withLockout<T>(
   { monitor, to: target, operation }: RestoreWork,

@@ -87,7 +87,7 @@ export function lockoutCommands(
 }
 
 /**
- * The same for ending a lockout. Both are empty if there is none.
+ * Like {@link lockoutCommands}, for ending a lockout. Both batches are empty if there is none.
  * @param prefix the name of its loader, or {@link LOCKOUT_PREFIX} for any
  */
 export function admissionCommands(

@@ -42,7 +42,7 @@ export class ChosenPage {
   readonly #keys: Buffer;
   readonly #fingerprints: Buffer;
   readonly count: number;
-  /** How many of them replace a value. */
+  /** How many of the keys replace a value. */
   readonly replacements: number;
 
   constructor(

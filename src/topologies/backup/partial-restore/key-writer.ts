@@ -32,19 +32,19 @@ export interface WrittenKeys {
   readonly skipped: number;
   /** Written, but changed, deleted or evicted since. */
   readonly changedSince: number;
-  /** Their time had run out. */
+  /** Keys whose time to live had run out. */
   readonly expired: number;
-  /** On evictions, replicas and values that could not be checked, in whole sentences. */
+  /** Remarks on evictions, replicas and values that could not be checked, in whole sentences. */
   readonly remarks: readonly Text[];
 }
 
-/** A place in the replication stream of a shard. */
+/** A position in the replication stream of a shard. */
 interface StreamPosition {
   readonly replicationId: string;
   readonly offset: number;
 }
 
-/** What has become of each key of a page. */
+/** The progress of each key of a page. */
 interface PageState {
   readonly page: ChosenPage;
   readonly isWritten: Uint8Array;
@@ -52,14 +52,16 @@ interface PageState {
   readonly positions: (StreamPosition | undefined)[];
 }
 
-/** Enough for a replica that is connected, but not for a full synchronization. In ms. */
+/**
+ * How long to wait for replicas, ms. It is enough for a replica that is connected, but not for a full synchronization.
+ */
 const REPLICA_ACK_TIMEOUT_MS = 10_000;
 
 /** Writes the chosen keys. After a failover, it writes again what the new master had not received. */
 export class KeyWriter {
   readonly total: number;
   readonly #states: readonly PageState[];
-  /** By node id, from before the first write. */
+  /** The memory of each master before the first write, by node id. */
   readonly #memoryBefore = new Map<string, ServerMemory>();
   #lostProtectionRemark: Text | undefined;
 
@@ -103,7 +105,10 @@ export class KeyWriter {
     });
   }
 
-  /** Writing the others again would bring back a key that a client has deleted since. */
+  /**
+   * Marks the writes that the current masters lack as pending. Writing the other keys again would bring back a key that
+   * a client has deleted since.
+   */
   async #forgetLostWrites({ masters }: RestoreTarget): Promise<void> {
     const offsetByReplicationId = new Map<string | undefined, number>();
     for (const info of await settleAll(masters.map((master) => queryInfo(master, 'replication')))) {
@@ -169,7 +174,10 @@ export class KeyWriter {
     );
   }
 
-  /** Waits for the master's replicas. WAIT cannot do that, because large keys went over other connections. */
+  /**
+   * Waits for the master's replicas, and returns remarks on them and on evictions. WAIT cannot do that, because large
+   * keys went over other connections.
+   */
   async #waitForReplicas(master: TargetMaster): Promise<Text[]> {
     const { monitor, operation } = this.work;
     const { replicationId, offset } = await readStreamPosition(master);

@@ -19,7 +19,7 @@ import {
 } from './restore-some-keys';
 
 export interface KeyRestoreResult extends RestoredKeys {
-  /** Has no name of a key, and so may enter the activity. */
+  /** The result in words. It has no name of a key, and so may enter the activity. */
   readonly what: Text;
 }
 

@@ -19,13 +19,13 @@ import {
 } from './choose-keys';
 import { KeyWriter, type WrittenKeys } from './key-writer';
 
-/** What a partial restore would write now. */
+/** The keys that a partial restore would write now. */
 export interface KeyRestorePlan {
   readonly additions: number;
   readonly replacements: number;
-  /** The first few of them. */
+  /** The first few of these keys. */
   readonly examples: readonly (Pick<KeyDifference, 'db' | 'key'> & { readonly replaces: boolean })[];
-  /** What it would refuse unless the loss is accepted. */
+  /** The losses for which the restore would be refused, unless they are accepted. */
   readonly losses: readonly Text[];
 }
 
@@ -38,7 +38,7 @@ export interface RestoredKeys extends WrittenKeys {
 
 /** How far a partial restore has come. Keys that it has written stay if it fails, since clients may have used them. */
 export interface KeyRestoreProgress {
-  /** Without those whose reply did not arrive. Undefined until writing begins. */
+  /** How many keys were written, without those whose reply did not arrive. Undefined until writing begins. */
   written?: number;
   safetyBackup?: string;
 }

@@ -68,7 +68,7 @@ export interface GuardedWrite {
   readonly source: LoadedServer;
   readonly master: TargetMaster;
   readonly batch: KeyBatch;
-  /** What the master must have under each name, in the order of the batch. */
+  /** The digest that the master must have for each key, in the order of the batch. */
   readonly fingerprints: readonly DigestLine[];
   /** Called with the position of each key that was written, also if a later one fails. */
   onWritten(index: number): void;

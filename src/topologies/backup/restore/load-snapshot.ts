@@ -119,8 +119,8 @@ export const unconfirmedReplicasRemark = (
   );
 
 /**
- * Waits until a replica reports its master's new history, and has stored the data.
- * @returns false if it stops working on that
+ * Waits until a replica reports its master's new replication id, and has stored the data.
+ * @returns false if the replica stops making progress
  * @throws Failure if the master has been replaced or restarted
  */
 async function waitForReplicaSync(
@@ -191,8 +191,8 @@ interface ReloadResult {
 }
 
 /**
- * What is loaded reaches neither replicas nor the append-only file, so both have to start over. All of that is sent at
- * once: the master then finishes it even if this process dies.
+ * Makes a master load a snapshot. The loaded data reaches neither replicas nor the append-only file, so both have to
+ * start over. All commands are sent at once: the master then finishes them even if this process dies.
  * @param putFile puts the snapshot in place
  * @param isExpendable lets replicas synchronize first, and leaves the rewrite to {@link rewriteAfterSync}
  * @throws Failure, Cancelled
@@ -211,7 +211,7 @@ export function reloadSnapshot(
     await proveLock?.();
     await putFile();
     await proveLock?.();
-    // As the loader, which fails if clients have been let in again.
+    // This check runs as the loader, so it fails if clients have been let in again.
     requireMasterReplicationId(master, await queryInfo(master, 'replication'));
     const commands = [
       // First, so that a master that is replaced while it loads cannot continue its successor's history.

@@ -39,7 +39,7 @@ export const LOADED_SNAPSHOT_PATH = `${WORK_DIR}/${DUMP_FILE}`;
 /** More than servers in use have; databases without keys cost next to nothing. */
 export const DATABASE_COUNT = 1024;
 
-/** What a temporary server runs. Without a module, its data types cannot be read. */
+/** The image and modules that a temporary server runs. Without a module, its data types cannot be read. */
 export interface ServerSoftware {
   readonly image: string;
   readonly modules: readonly LoadedModule[];
@@ -51,7 +51,7 @@ export interface LoadedServer extends TemporaryServer {
   readonly keys: ReadonlyMap<number, number>;
   /** The number of keys that had expired. Servers before 7.0 do not report it. */
   readonly expired: number;
-  /** What it could not replay of an append-only file, in whole sentences. */
+  /** The parts of an append-only file that the server could not replay, in whole sentences. */
   readonly losses: readonly Text[];
   /** The memory that the data takes. */
   readonly bytes: number;
@@ -64,7 +64,7 @@ export interface LoadedServer extends TemporaryServer {
 /**
  * Loads a snapshot into a temporary server that uses the image of the restore's target, so we know whether that version
  * can read the file before anything is changed. The server has a new password.
- * @throws Failure with the server's own words if it cannot load the file; Cancelled. Nothing is left behind then
+ * @throws Failure with the server's own message if it cannot load the file; Cancelled. Nothing is left behind then
  */
 async function loadShard(
   engine: Engine,
@@ -161,7 +161,7 @@ async function saveWithoutKeys(engine: Engine, server: LoadedServer, signal: Abo
 }
 
 /**
- * Loads each snapshot into a temporary server while `act` runs.
+ * Loads each snapshot into a temporary server while `action` runs.
  * @throws Failure, Cancelled; no server is left behind
  */
 export async function withLoadedServers<T>(

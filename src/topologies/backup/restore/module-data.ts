@@ -1,7 +1,7 @@
 /**
- * What modules keep outside of keys, such as search indexes with their aliases, synonyms and dictionaries. FLUSHALL
- * deletes it, and no command returns all of it, but it is in every snapshot. So the masters load a snapshot without
- * keys, which suits any layout, before the keys are copied.
+ * The plan for the data that modules keep outside of keys, such as search indexes with their aliases, synonyms and
+ * dictionaries. FLUSHALL deletes it, and no command returns all of it, but it is in every snapshot. So the masters load
+ * a snapshot without keys, which suits any layout, before the keys are copied.
  */
 
 import { isDeepStrictEqual } from 'node:util';

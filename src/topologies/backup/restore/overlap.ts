@@ -219,10 +219,10 @@ export async function findForeignSlots(monitor: ServerAccess, master: NodeSnapsh
 }
 
 /**
- * Deletes the keys that a master had in slots of other masters from its temporary server if another one has them too, so
- * that a restore keeps the value that clients saw.
+ * Deletes the keys that a master had in slots of other masters from its temporary server if another one has them too,
+ * so that a restore keeps the value that clients saw.
  * @param sources in the order of the shards
- * @returns the servers with their remaining numbers of keys, and a note on each pair whose values differ
+ * @returns the servers with their remaining numbers of keys, and a remark on each pair whose values differ
  * @throws Failure, Cancelled
  */
 export async function removeHiddenDuplicates(

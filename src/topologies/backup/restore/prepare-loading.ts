@@ -34,7 +34,7 @@ export const MIN_SNAPSHOT_LOAD_BYTES = 8 * 2 ** 20;
 /** A server that is loading answers its peers only after every 2 MB of the file. In ms. */
 const MIN_FAILURE_DETECTION_TIMEOUT_MS = 5000;
 
-/** What loading and checking send. ACL DRYRUN also rejects commands that were renamed, and needs 7.0. */
+/** The commands that loading and checking send. ACL DRYRUN also rejects commands that were renamed, and needs 7.0. */
 const REQUIRED_COMMANDS = [
   'BGREWRITEAOF',
   'CLIENT KILL TYPE replica',

@@ -31,7 +31,7 @@ export interface RestorePlan extends RestoreWork {
   readonly keys: number;
   readonly libraries: FunctionLibraries;
   readonly moduleData: ModuleDataPlan;
-  /** What cannot be carried over, in whole sentences. */
+  /** The data that cannot be carried over, in whole sentences. */
   readonly losses: readonly Text[];
   /** The lowest maxmemory under which the data was saved; 0: none. Undefined if unknown. */
   readonly savedMaxMemory: number | undefined;
@@ -131,7 +131,10 @@ export const isSameCache = (
   policy !== 'noeviction' &&
   (savedMaxMemory === undefined ? evictedKeys > 0 : savedMaxMemory > 0 && limit >= savedMaxMemory);
 
-/** Tells why a shard cannot take some bytes. Replicas ignore maxmemory, but not the limits of their containers. */
+/**
+ * Returns a function that says why a shard cannot take some bytes. Replicas ignore maxmemory, but not the limits of
+ * their containers.
+ */
 export async function createMemoryCheck(
   engine: Engine,
   plan: RestorePlan,

@@ -44,7 +44,7 @@ export interface ReplaceDataResult {
   readonly expired: number;
   /** Whether everything in the backup was found in the target, so that the previous data can be given up. */
   readonly isComplete: boolean;
-  /** What was lost, differs or could not be checked, in whole sentences. */
+  /** Remarks on data that was lost, differs or could not be checked, in whole sentences. */
   readonly remarks: readonly Text[];
 }
 
@@ -109,17 +109,17 @@ export async function replaceData(
   const targetCounts = await countKeysByDatabase(target);
   const keys = Math.min(plan.keys - missing, sum(targetCounts.values()) - extra);
   // Restoring an empty backup is a way to reset a topology, but importing an empty dump.rdb is probably a mistake.
-  // `savedLimit` tells them apart, since only our backups record maxmemory.
+  // `savedMaxMemory` tells them apart, since only our backups record maxmemory.
   const isEmptyImport = keys <= 0 && plan.savedMaxMemory === undefined;
   const isComplete = plan.losses.length + shortage.length + different === 0 && !areMany && !isEmptyImport;
   return { keys, expired: Math.max(0, plan.keys - Math.max(missing, evicted) - keys), isComplete, remarks };
 }
 
-/** What the emptied masters have received. */
+/** The result of filling the emptied masters. */
 interface FillResult {
   /** The number of keys that were rejected for lack of memory. */
   readonly rejected: number;
-  /** On replicas that lag behind, and on keys that have lost their protection from eviction. */
+  /** Remarks on replicas that lag behind, and on keys that have lost their protection from eviction. */
   readonly remarks: readonly Text[];
   readonly differences: DifferenceCounts;
 }
@@ -136,7 +136,7 @@ async function copyKeys(plan: ReplacementPlan): Promise<FillResult> {
   const protectionRemarks = copyResults.flatMap((one) => one.protectionRemark ?? []).slice(0, 1);
   const lagRemarks = (await settleAll(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
   const differences = await verifyData(plan, async () => {
-    // RESTORE verifies the checksum of each value. What a module makes of its value, only a comparison shows.
+    // RESTORE verifies the checksum of each value. Only a comparison shows what a module makes of its value.
     const targetCounts = await countKeysByDatabase(target);
     return (
       copyResults.every((one) => one.rejected === 0 && !one.hasModuleValues) &&
@@ -213,14 +213,16 @@ async function waitForReplicas({ master, infoBefore }: Baseline, loadedShard?: L
   return [unconfirmedReplicasRemark(master, confirmedCount, replicaCount)];
 }
 
-/** After a failover, what was compared is about to be replaced by the data of the new master. */
+/** After a failover, the data that was compared is about to be replaced by that of the new master. */
 async function assertSameMasters({ monitor, to: target }: RestoreWork): Promise<void> {
   const current = await findDataMasters(monitor, target.topology.id);
   const formerMaster = target.masters.find(({ node }) => !current.masters.some(({ id }) => id === node.id));
   if (formerMaster) throw noLongerMasterFailure(formerMaster.name);
 }
 
-/** What copying and checking take on a master besides the data: buffers, scripts and statistics. In bytes. */
+/**
+ * The memory that copying and checking take on a master besides the data: buffers, scripts and statistics. In bytes.
+ */
 const OVERHEAD_BYTES = 2 ** 20;
 
 /** The same keys take a little more or less when they are written in another order. */

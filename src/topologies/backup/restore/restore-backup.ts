@@ -44,7 +44,9 @@ export interface RestoreOutcome {
   readonly keys: number;
   /** Keys that have expired since the backup, and were not restored. */
   readonly expired: number;
-  /** What was lost, differs or could not be checked, in whole sentences; undefined if nothing. */
+  /**
+   * Remarks on data that was lost, differs or could not be checked, in whole sentences; undefined if there are none.
+   */
   readonly remarks?: readonly Text[];
   /** The name of the backup that has the previous data; undefined if none was kept. */
   readonly safetyBackup?: string;
@@ -144,7 +146,7 @@ async function withCheckedPlan<T>(
   }
 }
 
-/** Keeps a backup loaded while `act` runs. Without a backup, the plan leaves the target empty. */
+/** Keeps a backup loaded while `action` runs. Without a backup, the plan leaves the target empty. */
 async function withPlan<T>(
   restore: RestoreWork,
   backup: SnapshotFiles | undefined,
@@ -225,7 +227,7 @@ async function replaceSafely(
       })
     : undefined;
   const waitForStaging = async (): Promise<readonly StagedShard[]> => {
-    // What the newer masters have saved may be unreadable for the others, and then could not be put back.
+    // The snapshots of the newer masters may be unreadable for the others, and then could not be put back.
     if (safetyBackup && haveMixedReleases(masters.map(({ node }) => node)))
       await withPlan(plan, safetyBackup, async () => {});
     return staging;

@@ -39,8 +39,8 @@ interface CopiedKeys {
 }
 
 /**
- * Copies every key of a server to the master that owns it, with its database, expiry and protection from eviction. Existing
- * keys are replaced.
+ * Copies every key of a server to the master that owns it, with its database, expiry and protection from eviction.
+ * Existing keys are replaced.
  * @param onCopied called with the number of keys in each batch
  * @throws Failure naming the server that failed to return or accept them; LockLost and Cancelled between two batches
  */
@@ -115,7 +115,10 @@ async function* readAllBatches(source: LoadedServer, signal: AbortSignal): Async
     yield* readKeyBatches(source, db, Buffer.alloc(0), signal);
 }
 
-/** @param packedKeys packed names of keys; empty for all keys of the database. @throws Failure, Cancelled */
+/**
+ * @param packedKeys packed names of keys; empty for all keys of the database
+ * @throws Failure, Cancelled
+ */
 export async function* readKeyBatches(
   source: LoadedServer,
   db: number,
@@ -143,7 +146,7 @@ export const encodeRestoreCommands = (source: LoadedServer, batch: KeyBatch): As
     readParkedDump(source, scratchDatabaseOf(source) ?? 0, parkedKey, bytes),
   );
 
-/** A database without keys. */
+/** A database without keys, in which large DUMPs are parked to be read in pieces. */
 const scratchDatabaseOf = ({ keys }: LoadedServer): number | undefined =>
   Array.from({ length: DATABASE_COUNT }, (_, db) => db).find((db) => !keys.has(db));
 

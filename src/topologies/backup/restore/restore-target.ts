@@ -33,7 +33,7 @@ export interface RestoreTarget {
   close(): void;
 }
 
-/** What every step of a restore works with. */
+/** The context that every step of a restore works with. */
 export interface RestoreWork extends Work {
   readonly to: RestoreTarget;
 }

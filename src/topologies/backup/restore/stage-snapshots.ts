@@ -31,9 +31,9 @@ const BACKUP_TIME_FACTOR = 2;
 export type Staging = Promise<readonly StagedShard[]>;
 
 /**
- * Keeps snapshots ready on the masters while `act` runs. They may still be on their way if `act` will need longer to back
- * up the current data, so that clients are locked out no longer for it. Changes no data.
- * @throws what `act` throws; Failure, Cancelled
+ * Keeps snapshots ready on the masters while `action` runs. They may still be on their way if `action` will need longer
+ * to back up the current data, so that clients are locked out no longer for it. Changes no data.
+ * @throws what `action` throws; Failure, Cancelled
  */
 export async function withStagedSnapshots<T>(
   plan: RestorePlan,
@@ -97,7 +97,7 @@ interface PreparedLoad extends ShardLoad {
   readonly currentDataBytes: number;
 }
 
-/** Asks all that sending needs to know, because the master refuses commands for a moment when a lockout begins. */
+/** Reads all that sending needs to know, because the master refuses commands for a moment when a lockout begins. */
 async function prepareLoad(load: ShardLoad): Promise<PreparedLoad> {
   const { source, master } = load;
   const isCompressionWorthwhile = source.fileBytes * MIN_COMPRESSION_RATIO < source.bytes;

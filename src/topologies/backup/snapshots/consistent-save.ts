@@ -61,7 +61,7 @@ export async function saveConsistently(
   }
 }
 
-/** Pauses writes on all masters while `act` runs, and always resumes them. */
+/** Pauses writes on all masters while `action` runs, and always resumes them. */
 async function whileWritesPause<T>(
   masters: readonly SavingMaster[],
   log: Log,
@@ -174,7 +174,7 @@ export async function waitForSnapshot(master: SavingMaster, signal: AbortSignal)
   });
 }
 
-/** What a server reports once it is writing no snapshot. */
+/** A server's INFO once it is writing no snapshot. */
 function waitForBgsaveEnd(master: SavingMaster, signal: AbortSignal, timeoutMs: number): Promise<Info> {
   const what = text('{0}: waiting for the snapshot to be written', master.name);
   const poll = async (): Promise<Info | NotYet> => {

@@ -28,9 +28,9 @@ const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
 
 /**
  * Turns the append-only file, if there is one, into a snapshot, which is what the trial has loaded. Otherwise the next
- * server would replay every command since the last rewrite: it exits over one that it does not know, and skips one whose
- * options it does not know.
- * @param keepPaused keeps writes paused, so that no command follows the snapshot
+ * server would replay every command since the last rewrite: it exits over one that it does not know, and skips one
+ * whose options it does not know.
+ * @param keepPaused commands that keep writes paused, so that no command follows the snapshot
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function compactAppendOnlyFile(

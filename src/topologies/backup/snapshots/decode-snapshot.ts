@@ -17,7 +17,7 @@ export type SnapshotHeader =
   | { readonly bytes: Buffer; readonly unknown?: undefined }
   | { readonly bytes?: undefined; readonly unknown: string };
 
-/** The fields take a few hundred. */
+/** How many bytes of a snapshot are decoded. The fields take a few hundred. */
 const HEADER_BYTES = 2048;
 
 /** A block of zstd can only be decoded as a whole, and has up to 128 KB. Headers come before it. */

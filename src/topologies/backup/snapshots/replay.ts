@@ -28,7 +28,7 @@ const MALFORMED_PATTERN = /Bad file format reading the append only file/i;
 
 const messagesIn = (output: string): string[] => parseLog(output).map(({ message }) => message);
 
-/** What a server that has started left out, according to its output. */
+/** The commands that a started server has left out, according to its output. */
 export function replayLosses(file: string, image: string, output: string): Text[] {
   const rejections = messagesIn(output).flatMap((line) => REJECTED_COMMAND_PATTERN.exec(line)?.[1] ?? []);
   return [

@@ -225,7 +225,7 @@ export const REDIS_PY: ClientLibrary = {
   script: 'my_script = client.register_script(lua)',
 };
 
-/** It drops a silent connection after four times these timeouts. KeepAlive only sends pings. */
+/** The client drops a silent connection after four times these timeouts. KeepAlive only sends pings. */
 const STACK_EXCHANGE_TIMEOUTS = 'SyncTimeout = 2000, AsyncTimeout = 2000';
 
 export const STACK_EXCHANGE: ClientLibrary = {

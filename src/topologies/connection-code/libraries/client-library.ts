@@ -4,7 +4,7 @@ import type { FailureKind } from './failure-kinds';
 /** Code for each shape in which a replica takes over. */
 type CodeByShape = Readonly<Partial<Record<'sentinel' | 'cluster', string>>>;
 
-/** A sentence about those lines of a library that contain this word. */
+/** A sentence about each line of a library's code that contains the keyword. */
 interface CodeRemark {
   readonly keyword: string;
   readonly text: Text;
@@ -12,25 +12,28 @@ interface CodeRemark {
 
 /** One step of the advice for a program. */
 export interface AdviceStep {
-  /** The cause. Where there is no `how`, it also says what to do. */
+  /** The cause. If there is no `instruction`, this also says what to do. */
   readonly why?: Text | undefined;
   /** What to do, and where the code goes. */
   readonly how?: Text | undefined;
   readonly line?: string | undefined;
-  /** Set if the catalog may have code for it. */
+  /** The kind of failure, if the catalog may have code for it. */
   readonly failure?: FailureKind | undefined;
-  /** Set if a short report can do without it. */
+  /** Whether a short report can leave this step out. */
   readonly isDetail?: boolean;
 }
 
-/** What client libraries and frameworks have in common. */
+/** The fields that client libraries and frameworks have in common. */
 export interface CatalogEntry {
   readonly title: string;
-  /** How it introduces itself (`CLIENT SETINFO lib-name`). For a framework, how its client does, which may be not at all. */
+  /**
+   * Matches the name that the library sets with `CLIENT SETINFO lib-name`. For a framework, it matches the name of its
+   * client library, which may be empty.
+   */
   readonly libNamePattern: RegExp;
   /**
-   * Where `reportsAs` is not enough to recognize it: patterns for its client name or command line, and for one of its
-   * commands.
+   * Patterns for the client name or command line, and for one of its commands. They are used where `libNamePattern` is
+   * not enough to recognize the library.
    */
   readonly extraPatterns?: { readonly name?: RegExp; readonly command?: RegExp };
   /** The tests in test/engine/drills/programs/catalog run each of these cures. Reports mark all other code as untested. */
@@ -44,45 +47,50 @@ export interface CatalogEntry {
 
 /** The code with which programs that use a client library survive a failover. Advice and connection code both use it. */
 export interface ClientLibrary extends CatalogEntry {
-  /** The option that sets the client's name. */
   readonly name?: string;
-  /** Makes it listen to the sentinels, or reload a cluster's slots regularly; none if it needs neither. */
+  /**
+   * Code that makes the client listen to the sentinels, or reload a cluster's slots regularly. It is absent if the
+   * client needs neither.
+   */
   readonly leaveOldMaster: CodeByShape;
-  /** Whether that code is enough for all its work, even for subscriptions and blocking commands. */
+  /** Whether `leaveOldMaster` is enough even for subscriptions and blocking commands. */
   readonly leaveCoversAllCommands?: boolean;
-  /** The timeout for replies that it needs under sentinels and in a cluster. */
+  /** The option for the reply timeout that the client needs under Sentinel and in a cluster. */
   readonly timeout?: string;
-  /** The name of that option, if its default is short enough. Blocking commands are exempt from it. */
+  /** The name of the timeout option, if its default is short enough. Blocking commands are exempt from it. */
   readonly defaultTimeoutOption?: string;
-  /** Set if that timeout fails a command, but keeps its connection. */
+  /** Whether the timeout fails a command, but keeps its connection. */
   readonly keepsConnectionOnTimeout?: boolean;
   readonly blocking?: {
     /** The timeout for a client whose blocking commands wait this long. */
     readonly timeout?: (waitSeconds: number) => string;
-    /** If it has no such option: how long after the wait time it gives up. ms */
+    /** How long after a command's wait time the client gives up, if it has no such option. */
     readonly graceMs?: number;
-    /** By command: how to let it wait for one second. */
+    /** Code that makes a blocking command wait for one second, by command name. */
     readonly shortWait?: Readonly<Record<string, string>>;
   };
   /** Makes a subscriber notice that its server has stopped answering, and subscribe again. */
   readonly subscription?: {
     readonly how: Text;
     readonly line?: string;
-    /** Set if it needs the timeout of `endpoint` too. */
+    /** Whether the subscriber also needs the timeout of `endpoint`. */
     readonly needsTimeout?: boolean;
-    /** Set if it subscribes with the client that sends its commands, which shows whether that has a timeout. */
+    /**
+     * Whether the library subscribes with the client that sends its commands, so that those commands show whether it
+     * has a timeout.
+     */
     readonly sharesClient?: boolean;
     /** Set if the code subscribes to plain channels: patterns and shard channels have methods of their own. */
     readonly isForChannels?: boolean;
   };
-  /** Set if its runtime cannot set TCP_USER_TIMEOUT. */
+  /** Whether the library's runtime cannot set TCP_USER_TIMEOUT. */
   readonly lacksTcpTimeout?: boolean;
-  /** How it leaves an old connection to an endpoint. */
+  /** Code that makes the client drop an old connection to an endpoint. */
   readonly endpoint?: {
-    /** Options for one that is silent, and for one that gets READONLY. */
+    /** The options for a connection that is silent, and for a connection that gets READONLY. */
     readonly timeout?: string;
     readonly readOnly?: string;
-    /** If no option is enough: what to do where the errors of commands are caught. */
+    /** Code for the place where command errors are caught, if no option is enough. */
     readonly onTimeout?: string;
     readonly onReadOnly?: string;
     /** Replaces the library's usual `reconnect`. */
@@ -97,7 +105,7 @@ export interface ClientLibrary extends CatalogEntry {
     readonly how: Text;
     readonly line: (waitSeconds: number) => string;
   }[];
-  /** How its options for an endpoint get past a library that creates the client, the easiest way first. */
+  /** Ways to pass the endpoint options through another library that creates the client, the easiest first. */
   readonly indirectOptions?: readonly {
     /** The options that can take this form. */
     readonly optionPattern: RegExp;
@@ -108,7 +116,7 @@ export interface ClientLibrary extends CatalogEntry {
   readonly followMaster: CodeByShape;
   /** Calls a script on a server that may not have it. */
   readonly script?: string;
-  /** Keeps it going when a connection breaks; none if it does so by default. */
+  /** Code that keeps the client running when a connection breaks. It is absent if the client does so by default. */
   readonly reconnect?: string;
 }
 

@@ -15,6 +15,9 @@ export const FAILURE_KINDS = {
 
 export type FailureKind = keyof typeof FAILURE_KINDS;
 
-/** Whether a program has stayed with a master that no longer answers, with its commands rather than a subscription. */
+/**
+ * Whether the failure is that a program's commands, rather than a subscription, hang on a master that no longer
+ * answers.
+ */
 export const isSilentMasterFailure = (failure: FailureKind | undefined): boolean =>
   failure === 'blocking' || failure?.startsWith('silent') === true;

@@ -55,7 +55,7 @@ export const GO_REDIS = {
     how: text('Receive messages like this, instead of with Channel().'),
     line: SUBSCRIPTION,
   },
-  // It reconnects after READONLY by itself.
+  // The client reconnects after READONLY by itself.
   endpoint: { timeout: READ_TIMEOUT },
   leaveOldMaster: { cluster: RELOAD_SLOTS },
   placements: [{ keyword: 'ReloadState', text: text('Add this after creating its client.') }],

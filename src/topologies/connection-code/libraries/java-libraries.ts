@@ -194,7 +194,7 @@ AutoCloseable ${name}(org.springframework.data.redis.connection.RedisConnectionF
     return timer::cancel;
 }`;
 
-/** Only the shared connection is asked: a pooled one may be in a transaction or a blocking command. */
+/** The bean checks only the shared connection: a pooled one may be in a transaction or a blocking command. */
 export const springMasterWatchdogBean = (checkCode: string): string =>
   springWatchdogBean(
     'redisWatchdog',

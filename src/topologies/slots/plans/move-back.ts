@@ -25,7 +25,7 @@ export function planMoveBack(snapshot: TopologySnapshot, completedMoves: readonl
   throw new Failure(text('Slots of {0} cannot be moved: {1}', snapshot.name, movesOrObstacle));
 }
 
-/** What is left of moves that broke off, between the masters that their shards have now. @throws Failure */
+/** The remaining part of interrupted moves, between the masters that their shards have now. @throws Failure */
 export function planRemainingMoves(snapshot: TopologySnapshot, moves: readonly SlotMove[]): SlotMove[] {
   const { shards } = topologyStructure(snapshot);
   const obstacle = slotMoveObstacle(snapshot);

@@ -143,7 +143,7 @@ export function movesProblem(snapshot: TopologySnapshot, moves: readonly SlotMov
   return undefined;
 }
 
-/** What contradicts that these slots have moved; undefined if every target claims them and no source does. */
+/** Describes what contradicts that these slots have moved; undefined if every target claims them and no source does. */
 export function describeUnconfirmedMove(
   { nodes }: TopologySnapshot,
   moves: readonly SlotMove[],
@@ -205,7 +205,7 @@ interface RangeChoice {
  * Chooses which of a master's slots to give away, so that ownership stays in few ranges: first slots adjacent to the
  * target's own, then a range of exactly the right size, then the lower end of a larger range, just as `redis-cli` takes
  * the lowest slots.
- * @param slotCount at most the number of slots in `from`
+ * @param slotCount at most the number of slots in `sourceRanges`
  */
 function takeSlots(sourceRanges: readonly SlotRange[], slotCount: number, target: readonly SlotRange[]) {
   let left = [...sourceRanges];

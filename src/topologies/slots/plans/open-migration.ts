@@ -84,8 +84,8 @@ function successorOf(snapshot: TopologySnapshot, clusterId: string): string | un
     const masterId = clusterViewOf(node)?.peers.find((p) => p.id === clusterId)?.masterId;
     if (masterId !== undefined) return masterId;
   }
-  // Until the lost master returns, no node lists it as a replica of its successor. The shard they were created for
-  // tells.
+  // Until the lost master returns, no node lists it as a replica of its successor, so the successor is found by the
+  // shard that both were created for.
   const lostMaster = snapshot.nodes.find(
     (n) => n.answer.kind !== 'data' && hadClusterId(snapshot, n, clusterId),
   );

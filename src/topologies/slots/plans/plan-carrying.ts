@@ -23,7 +23,7 @@ export interface NonKeyData {
   readonly indexesSpreadBy?: 'atomicMigration' | 'coordinator' | undefined;
 }
 
-/** What a master has to get, so that it can stand in for others. */
+/** The libraries and indexes that a master has to get, so that it can take over from another. */
 export interface NonKeyDataTransfer {
   readonly from: NonKeyData;
   readonly to: NonKeyData;
@@ -40,7 +40,7 @@ export interface NonKeyDataPlan {
 const isSameLibrary = (a: FunctionLibrary, b: FunctionLibrary): boolean =>
   a.name === b.name && a.code === b.code;
 
-/** Whether one server cannot have both. It ignores the case in the names of functions (functions.c). */
+/** Whether one server cannot have both libraries. Servers ignore the case in the names of functions (functions.c). */
 const areConflicting = (a: FunctionLibrary, b: FunctionLibrary): boolean =>
   !isSameLibrary(a, b) &&
   (a.name === b.name ||
@@ -54,7 +54,7 @@ export function nonConflictingLibraries(libraries: readonly FunctionLibrary[]): 
   return distinct.filter((one) => !distinct.some((other) => areConflicting(one, other)));
 }
 
-/** Plans how the targets of moves get what their sources have. */
+/** Plans how the targets of moves get the libraries and indexes of their sources. */
 export function planNonKeyDataTransfers(
   pairs: readonly Pick<NonKeyDataTransfer, 'from' | 'to'>[],
   method: MigrationMethod,
@@ -83,7 +83,7 @@ export function planNonKeyDataTransfers(
   return { deliveries, losses: distinctBy(losses, (one) => JSON.stringify(one)) };
 }
 
-/** Plans how the remaining masters get what only those that are removed have. */
+/** Plans how the remaining masters get the libraries that only the removed masters have. */
 export function planNonKeyDataPreservation(
   removedMasters: readonly NonKeyData[],
   remainingMasters: readonly NonKeyData[],

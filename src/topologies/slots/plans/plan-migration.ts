@@ -80,7 +80,7 @@ interface MoveSlotRequest {
   readonly to: string;
 }
 
-/** What the user wants to do with slots. */
+/** A user's request to move slots. */
 export type MigrationRequest = ReshardRequest | RebalanceRequest | DrainRequest | MoveSlotRequest;
 
 /**

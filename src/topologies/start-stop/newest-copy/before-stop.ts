@@ -1,4 +1,7 @@
-/** What is settled before the first of some nodes stops. master-guard.ts decides again when writes are paused. */
+/**
+ * The checks and precautions before the first of some nodes stops. master-guard.ts decides again when writes are
+ * paused.
+ */
 
 import { MigrationRegistry } from '../../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../../core/model/failure';
@@ -26,7 +29,7 @@ import { recordConsent } from './record-stop';
 import { runBackupSteps } from './safeguards';
 import { ShardReader } from './shard-reader';
 
-/** How long a replica that has just started may take to copy the data, in ms. */
+/** How long a replica that has just started may take to copy the data. */
 const COPY_TIMEOUT_MS = 20_000;
 
 async function previewStop(reader: ShardReader, nodes: readonly string[]): Promise<ShardActionPlan> {
@@ -41,21 +44,21 @@ async function previewStop(reader: ShardReader, nodes: readonly string[]): Promi
 }
 
 interface ExpectedLosses {
-  /** One for each kind of loss. */
+  /** One warning for each kind of loss. */
   readonly warnings: Text[];
-  /** The servers that cause it, and those of the chosen nodes that are in their containers. */
+  /** The servers that cause the loss, and those of the chosen nodes that are in their containers. */
   readonly nodeIds: string[];
 }
 
-/** What would be lost if the containers of these nodes stopped. @throws Failure, Cancelled */
+/** Finds what would be lost if the containers of these nodes stopped. @throws Failure, Cancelled */
 export const findLossesOfStop = (
   monitor: NodeControl,
   nodes: readonly NodeSnapshot[],
 ): Promise<ExpectedLosses> => findLossesInShards(monitor, nodes, () => true);
 
 /**
- * What would be lost if these nodes were restarted: the memory of servers that have neither persistence nor replicas.
- * Whether another node is at risk shows only when it is its turn ({@link prepareRestart}).
+ * Finds what would be lost if these nodes were restarted: the memory of servers that have neither persistence nor
+ * replicas. Whether another node is at risk shows only when it is its turn ({@link prepareRestart}).
  * @throws Failure, Cancelled
  */
 export const findLossesOfRestart = (
@@ -240,7 +243,6 @@ async function failOverBeforeRestart(
 /**
  * Runs before masters stop. One with open slots could only be replaced by a replica that loses track of their keys, so
  * the move of these slots is finished first. If that fails, take-down.ts holds its replicas back instead.
- * @param stoppingIds ids of the nodes that are going to stop
  * @throws LockLost, Cancelled
  */
 export async function finishOpenSlots(task: Task, stoppingIds: readonly string[]): Promise<Remark[]> {

@@ -23,7 +23,7 @@ import { startServerWithFiles } from './data-files';
 import type { NodeInspection } from './read-member';
 import type { ComparisonResult } from './shard';
 
-/** While clients wait for a master, a comparison may take about as long as the backup that it could spare. In ms. */
+/** While clients wait for a master, a comparison may take about as long as the backup that it could spare. */
 const URGENT_COMPARE_TIMEOUT_MS = 3000;
 
 /** No more than this can be compared in that time. */
@@ -75,7 +75,7 @@ export class ContentReader {
 
   /**
    * Answers a question of topologies/start-stop/newest-copy.
-   * @param isUrgent clients are waiting
+   * @param isUrgent whether clients are waiting
    * @returns undefined if that would take too long
    * @throws Cancelled
    */

@@ -10,7 +10,7 @@ import {
   type ShardState,
 } from './shard';
 
-/** A replica reports the end of its link in whole seconds, and the engine notices an exit a moment late. In ms. */
+/** A replica reports the end of its link in whole seconds, and the engine notices an exit a moment late. */
 const SAME_MOMENT_TOLERANCE_MS = 3000;
 
 /**

@@ -1,4 +1,4 @@
-/** What is asked of a shard, and what is decided. Nodes are given by id. */
+/** The actions that are requested of a shard, and the plans that result. Nodes are given by id. */
 
 import { type Text, text } from '../../../core/model/text';
 import type { ShardQuestion } from './shard';
@@ -40,9 +40,12 @@ export interface RestartAction {
 
 export type ShardAction = StopAction | StartAction | RestartAction;
 
-/** What to do besides stopping or starting the nodes, in the order in which it is done. */
+/** A step besides stopping or starting the nodes. The kinds are listed in the order in which they are carried out. */
 export type ShardStep =
-  /** Its copy is about to go, and nothing shows that `other` has all of it. If `other` is the node itself, it may have no data. */
+  /**
+   * The node's copy is about to be replaced, and nothing shows that `other` has all of it. If `other` is the node
+   * itself, it may have no data.
+   */
   | { readonly kind: 'backUp'; readonly node: string; readonly other: string }
   /** Remember that the user has agreed to lose what only this stopped node has. */
   | { readonly kind: 'giveUp'; readonly node: string }
@@ -51,26 +54,26 @@ export type ShardStep =
   /** Note that a replica has all that the stopping master has. */
   | { readonly kind: 'trust'; readonly node: string }
   | { readonly kind: 'startFirst'; readonly node: string }
-  /** Its configuration is from before it became master. */
+  /** The node's configuration is from before it became master. */
   | { readonly kind: 'keepMaster'; readonly node: string }
-  /** Make it master in place of `other`, which has less. */
+  /** Make the node master in place of `other`, which has less data. */
   | { readonly kind: 'promote'; readonly node: string; readonly other: string }
-  /** It would start as a master, but is to be a replica of `other`. */
+  /** The node would start as a master, but is to be a replica of `other`. */
   | { readonly kind: 'follow'; readonly node: string; readonly other: string }
-  /** Say that it starts as a master beside `other`. */
+  /** Report that the node starts as a master beside `other`. */
   | { readonly kind: 'secondMaster'; readonly node: string; readonly other: string }
-  /** Fail over from it to `other`: before a restart, or after a start. */
+  /** Fail over from the node to `other`: before a restart, or after a start. */
   | { readonly kind: 'handOver'; readonly node: string; readonly other: string };
 
 /** Writes that only `node` has. */
 export type ShardLoss =
-  /** They are only in its memory. */
+  /** The writes are only in the node's memory. */
   | { readonly kind: 'dropped'; readonly node: string }
-  /** It would copy the older data of `other`. */
+  /** The node would copy the older data of `other`. */
   | { readonly kind: 'overwritten'; readonly node: string; readonly other: string }
-  /** It stays stopped, while `other` starts as master without them. */
+  /** The node stays stopped, while `other` starts as master without these writes. */
   | { readonly kind: 'leftOut'; readonly node: string; readonly other: string }
-  /** It may have some, but does not respond, and `other` would start as master with less. */
+  /** The node may have such writes, but does not respond, and `other` would start as master with less data. */
   | { readonly kind: 'unasked'; readonly node: string; readonly other: string };
 
 export interface ShardActionPlan {

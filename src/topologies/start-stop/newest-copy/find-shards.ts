@@ -108,7 +108,7 @@ async function clusterShards(
     }));
 }
 
-/** What a cluster node has replied, or else what its file says. @throws Failure */
+/** A cluster node's view from its last reply, or else from its nodes.conf. @throws Failure */
 export async function readClusterViewOrFile(
   monitor: NodeControl,
   topology: TopologySnapshot,

@@ -15,7 +15,7 @@ export const planStart = (shard: ShardState, action: StartAction, order: CopyOrd
 
 interface PlannedRoles {
   readonly master: ShardMember;
-  /** The one that would be master if we did nothing. */
+  /** The node that would be master if we did nothing. */
   readonly defaultMaster: ShardMember;
   /** The others that would start as masters, and those of them that become replicas. */
   readonly rivals: readonly ShardMember[];
@@ -27,7 +27,7 @@ class StartPlanner {
   readonly #losses: ShardLoss[] = [];
   readonly #running: readonly ShardMember[];
   readonly #starting: readonly ShardMember[];
-  /** Both of those. */
+  /** The running and the starting nodes. */
   readonly #up: readonly ShardMember[];
   readonly #silent: readonly ShardMember[];
   /** The nodes that stay stopped, with data that the user has not given up. */
@@ -314,7 +314,7 @@ class StartPlanner {
           (order.succeedsKilled(other, member) || order.covers(other, member)) &&
           !order.needsBackupAnyway(other, member);
         const overwriters = candidates.filter((other) => willMeet(member, other) && !isSafeSuccessor(other));
-        // Say `one` is empty after FLUSHALL, and a stopped master is empty because it saved nothing. They are equal,
+        // Say `member` is empty after FLUSHALL, and a stopped master is empty because it saved nothing. They are equal,
         // but that master would not keep the deleted keys from returning. So here only replication history counts.
         const preservesData = (other: ShardMember): boolean =>
           mayHaveData(member)

@@ -16,9 +16,9 @@ interface StopContext {
   readonly action: StopAction;
   readonly order: CopyOrder;
   readonly stopping: readonly ShardMember[];
-  /** Those whose data is still there afterwards, in memory or on disk. */
+  /** The members whose data is still there afterwards, in memory or on disk. */
   readonly kept: readonly ShardMember[];
-  /** The running ones, also if they stop. */
+  /** The running replicas, including those that stop. */
   readonly replicas: readonly ShardMember[];
 }
 
@@ -42,7 +42,7 @@ export function planStop(shard: ShardState, action: StopAction, order: CopyOrder
 const stepsFor = (kind: 'trust' | 'hold' | 'giveUp', members: readonly ShardMember[]): ShardStep[] =>
   members.map(({ id }) => ({ kind, node: id }));
 
-/** What it takes to drop the memory of some nodes, while the copies of others are kept. */
+/** Plans how to drop the memory of some nodes, while the copies of others are kept. */
 function planDrop(
   dropped: readonly ShardMember[],
   kept: readonly ShardMember[],
@@ -68,7 +68,8 @@ function planDrop(
         steps.push({ kind: 'backUp', node: member.id, other: successor.id });
       continue;
     }
-    // Say it has no keys, but a module that we do not know. Whether that keeps anything is no reason to refuse the stop.
+    // Say the node has no keys, but a module that we do not know. Whether that module keeps any data is no reason to
+    // refuse the stop.
     const isInDoubt = member.copy.content === 'unknown' && member.copy.kind === 'whole';
     const rival = isInDoubt ? member : copies.find((other) => !hasMoreData(member, other, order));
     if (rival) steps.push({ kind: 'backUp', node: member.id, other: rival.id });
@@ -146,7 +147,7 @@ function holdOrGiveUp(
   return stepsFor('giveUp', isReplaced ? stopping.filter((member) => kept.includes(member)) : []);
 }
 
-/** What has to be settled before a node is stopped, since its start cannot be refused afterwards. */
+/** Plans the precautions before a node is stopped for a restart, since its start cannot be refused afterwards. */
 export function planRestart(
   shard: ShardState,
   { node, acceptsLoss }: RestartAction,

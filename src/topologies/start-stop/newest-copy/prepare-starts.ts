@@ -13,9 +13,9 @@ import { findShards } from './find-shards';
 import { ShardReader } from './shard-reader';
 
 export interface StartNodesOptions extends Pick<StartAction, 'afterPartition'> {
-  /** It is the second half of a restart. */
+  /** Whether the start is the second half of a restart. */
   readonly comesBack?: boolean;
-  /** It ends the fault of a drill, so it keeps the servers from no failover. */
+  /** Whether the start ends the fault of a drill. It then prevents no failover. */
   readonly isFault?: boolean | undefined;
   /** Ids of nodes whose files are known to lack writes. */
   readonly unsaved?: readonly string[];
@@ -25,7 +25,7 @@ export interface ShardPlan extends ShardActionPlan {
   readonly reader: ShardReader;
 }
 
-/** By then sentinels have ended a failover that is in progress, and servers have loaded their data. In ms. */
+/** Within this time, sentinels end a failover that is in progress, and servers load their data. */
 const SETTLE_TIMEOUT_MS = 60_000;
 
 /** Plans the start of nodes for each shard that it affects. It changes nothing. @throws Failure, Cancelled */
@@ -37,7 +37,7 @@ export async function planStarts(
   { comesBack = false, isFault, unsaved, afterPartition }: StartNodesOptions = {},
 ): Promise<ShardPlan[]> {
   const starting = topology.nodes.filter(({ id }) => nodeIds.includes(id));
-  // Its nodes have no roles or data yet.
+  // The nodes of such a topology have no roles or data yet.
   if (topology.state === 'incomplete' || topology.state === 'creating') return [];
   const shards = await findShards(monitor, topology);
   const acceptsLoss = isFault === true || operation.acceptLoss === true;
@@ -109,7 +109,7 @@ export async function planSafeStarts(
   }
 }
 
-/** Those of some stopped masters that would come back with less than a replica has. @throws Failure */
+/** The given stopped masters that would come back with less data than a replica has. @throws Failure */
 export async function findOutdatedMasters(
   monitor: NodeControl,
   topology: TopologySnapshot,

@@ -40,7 +40,7 @@ import type { ShardMember } from './shard';
 export interface NodeInspection {
   readonly startup: Startup;
   readonly files: DataFiles | undefined;
-  /** Those files one by one, also if a synchronization has left them. Undefined if they could not be read. */
+  /** The data files one by one, also if a synchronization has left them. Undefined if they could not be read. */
   readonly fileParts?: readonly DataFilePart[] | undefined;
   readonly history: LoggedHistory | undefined;
   /** Whether its configuration tells where its files would be. */
@@ -70,7 +70,7 @@ export async function readFullInfo(monitor: NodeControl, node: NodeSnapshot): Pr
   return new Map([...info, [INDEX_COUNT_FIELD, String(Array.isArray(indexes) ? indexes.length : 1)]]);
 }
 
-/** @param info what {@link readFullInfo} returned, if it replied */
+/** @param info the result of {@link readFullInfo}, if the node replied */
 export function toShardMember(
   topology: TopologySnapshot,
   node: NodeSnapshot,
@@ -99,7 +99,7 @@ export async function inspectNode(
   const engine = await monitor.connect();
   const { id } = requireContainer(node);
   const startup = await readStartup(engine, id);
-  // Their logs are mixed, and only the command of one of them is known.
+  // The logs of servers in one container are mixed, and only the command of one of them is known.
   if (otherNodesInContainer(node, topology.nodes).length > 0)
     return { startup, files: undefined, history: undefined, hasKnownDataLocation: false };
   const warnUnreadable = warnOnError(monitor.log, `the data of ${node.name}`, isFailure);
@@ -118,7 +118,7 @@ export async function inspectNode(
     files?.kind === 'aof' && hasRdbChannelSync(log)
       ? await findSnapshot(engine, id, startup.snapshotFile).catch(asUnknown)
       : undefined;
-  // What is in the log may be from an earlier start, with other settings.
+  // The log may be from an earlier start, with other settings.
   const history = logsNotices(startup)
     ? parseDataHistory(log, snapshot === 'unknown' ? undefined : snapshot?.position)
     : undefined;
@@ -142,13 +142,13 @@ function logsNotices({ directives }: Startup): boolean {
   return !/^(warning|nothing)$/i.test(level) && (file === '' || /^\/(dev|proc)\//.test(file));
 }
 
-/** What we know of a stopped node from elsewhere. */
+/** The facts about a stopped node that come from other sources than its log and its files. */
 interface RecordedFacts {
   readonly records: readonly TakeDownRecord[];
   readonly stopRecord: StopRecord | undefined;
   /** Whether its files are known to lack writes. */
   readonly isUnsaved: boolean;
-  /** The sentinels or the cluster take it for the master. */
+  /** Whether the sentinels or the cluster take the node for the master. */
   readonly isNamedMaster: boolean;
 }
 
@@ -222,7 +222,7 @@ export async function readStoppedMember(
   };
 }
 
-/** @param savedKinds the files that it completed as it exited; undefined if it was killed */
+/** @param savedKinds the kinds of files that the server completed as it exited; undefined if it was killed */
 function copyKindOf(
   files: DataFiles | undefined,
   hasKnownDataLocation: boolean,
@@ -251,7 +251,10 @@ export async function findStoppedNodeWithRole(
 
 /* A node that is paused or cut off still has its memory, but is not asked like the others. */
 
-/** What we recorded when we paused a node. Undefined if somebody else paused it, or it has run since. @throws Failure */
+/**
+ * The record that we wrote when we paused a node. Undefined if somebody else paused it, or it has run since.
+ * @throws Failure
+ */
 export async function readFreezeRecord(
   engine: Engine,
   node: NodeSnapshot,
@@ -265,7 +268,7 @@ export async function readFreezeRecord(
 
 /**
  * To the others, an absent node is one that has crashed, and comes back with all that it had.
- * @param member what it would be if it had just sent that reply
+ * @param member the member as it would be if it had just sent `info`
  */
 export function absentMember(member: ShardMember, info: Info, hasConfigFile: boolean): ShardMember {
   const leftAt = Number(info.get('server_time_usec')) / 1000;

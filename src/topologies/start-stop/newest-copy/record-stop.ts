@@ -21,9 +21,9 @@ import { findDataFiles } from './data-files';
 import { inspectNode } from './read-member';
 
 /**
- * Stops or kills a node by calling `end`, and records where its data lies in its replication stream. A record that cannot be
- * taken only costs a later start a comparison or a backup, so the node is stopped all the same.
- * @throws what `end` throws
+ * Stops or kills a node by calling `stopOrKill`, and records where its data lies in its replication stream. A record
+ * that cannot be taken only costs a later start a comparison or a backup, so the node is stopped all the same.
+ * @throws what `stopOrKill` throws
  */
 export async function withStopRecord(
   monitor: NodeControl,

@@ -23,7 +23,7 @@ import { withInfoReply } from './read-member';
 import { ShardReader } from './shard-reader';
 
 /**
- * @param blocks gets the nodes that take writes, and must be kept until they have stopped or copied another node
+ * @param blocks receives the nodes that accept writes, and must be kept until they have stopped or copied another node
  * @throws LossRefused if a backup fails; Failure, Cancelled
  */
 export async function runBackupSteps(

@@ -52,7 +52,7 @@ import {
 export interface ShardReadOptions {
   /** How long replicas that are connected or synchronizing may take to get what their master has, in ms. */
   readonly catchUpMs?: number;
-  /** Clients are waiting, so nothing is read but INFO. What earlier plans have found counts while it is still true. */
+  /** Clients are waiting, so nothing is read but INFO. Facts from earlier plans count while they are still true. */
   readonly isUrgent?: boolean;
   /** Clients have no master, so a comparison that takes longer than a backup is given up. */
   readonly isHurried?: boolean;
@@ -70,19 +70,22 @@ const NO_HINTS: RecencyHints = {
   hasReplicated: false,
 };
 
-/** Gets topologies/start-stop/newest-copy the facts that it asks for. It changes nothing. Call {@link close} in the end. */
+/**
+ * Reads the facts that the planners of topologies/start-stop/newest-copy ask for. It changes nothing. Call {@link
+ * close} in the end.
+ */
 export class ShardReader {
   /** Whether the last plan takes two copies to differ only because comparing them would have taken too long. */
   wasCutShort = false;
   readonly contents: ContentReader;
   readonly #members = new Map<string, ShardMember>();
   readonly #infos = new Map<string, Info>();
-  /** What the nodes that are paused or cut off have, as far as a start depends on that. */
+  /** The INFO replies of the nodes that are paused or cut off, as far as a start depends on them. */
   readonly #absentInfos = new Map<string, Info>();
   readonly #answers = new Map<string, ComparisonResult>();
   /** By the question and the versions of both nodes' data. */
   readonly #comparisonCache = new Map<string, ComparisonResult>();
-  /** What was read for earlier plans, and is still true. */
+  /** Facts that were read for earlier plans, and are still true. */
   readonly #links = new Map<string, readonly PositionLink[]>();
   readonly #stoppedMembers = new Map<string, Partial<ShardMember>>();
   readonly #inspections = new Map<string, Promise<NodeInspection>>();

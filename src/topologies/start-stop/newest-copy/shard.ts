@@ -1,4 +1,4 @@
-/** What can be observed of a master and its replicas. Nodes are given by id, and times in ms since 1970. */
+/** The observable state of a master and its replicas. Nodes are given by id, and times in ms since 1970. */
 
 import type { DataCopy, StreamPosition } from '../../../core/model/copies/copy';
 import type { Shape } from '../../../core/model/spec';
@@ -11,7 +11,7 @@ export interface ShardMember {
   /** The node that it replicates, or will when it starts. Undefined for a master. It may be outside the shard. */
   readonly follows: string | undefined;
   readonly isLinked?: boolean;
-  /** It is copying its master right now, whatever we do. */
+  /** Whether the node is copying its master right now, whatever we do. */
   readonly isCatchingUp?: boolean;
   /** For a node that is to be stopped or restarted. */
   readonly afterStop?: { readonly keepsData: boolean; readonly follows: string | undefined } | undefined;
@@ -21,7 +21,7 @@ export interface ShardMember {
   readonly exit?: 'clean' | 'crash' | 'unknown' | undefined;
   /** For a master that we have killed: how far it had got a moment before. */
   readonly killedAt?: StreamPosition | undefined;
-  /** For a stopped node. Without one, its command alone gives it its role. */
+  /** For a stopped node. Without a configuration file, its command alone gives it its role. */
   readonly hasConfigFile?: boolean;
   /** For a stopped replica: the node that it will follow is one that used to be the master, so no chain is intended. */
   readonly followsOldMaster?: boolean;

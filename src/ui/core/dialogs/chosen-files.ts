@@ -14,8 +14,8 @@ export const displayPathOf = (uri: Uri): string => (uri.scheme === 'file' ? uri.
 
 /**
  * Writes a file to a location chosen by the user, which may be on another machine.
- * @param mode permission bits, applied if {@link supportsPermissions}. They are set before the content is written, because
- * it may be secret.
+ * @param mode permission bits, applied if {@link supportsPermissions}. They are set before the content is written,
+ * because it may be secret.
  * @throws Failure
  */
 export async function writeChosenFile(file: Uri, content: string, mode: number): Promise<void> {

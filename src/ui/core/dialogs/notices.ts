@@ -4,8 +4,8 @@ import type { CommandContext } from '../command-context';
 import { type Notice, showNotices } from './inform';
 
 /**
- * Makes a context whose notices wait until `end` is called. Those that come later, for example from a button, are shown
- * at once.
+ * Makes a context whose notices wait until `flush` is called. Those that come later, for example from a button, are
+ * shown at once.
  */
 export function collectNotices(base: CommandContext): {
   readonly context: CommandContext;

@@ -22,7 +22,10 @@ import { localize, t } from '../localize';
 import { isSelectedInTree, selectedFirst, selectedRow } from '../tree/selection';
 import { pickUnlessSingle, quickPick, quickPickMany } from './quick-pick';
 
-/** What a command acts on, with the context of its engine, which may not be the one that the command started with. */
+/**
+ * The topology that a command acts on, with the context of its engine, which may not be the one that the command
+ * started with.
+ */
 interface PickedTopology {
   readonly context: CommandContext;
   readonly topology: TopologySnapshot;

@@ -48,7 +48,10 @@ export async function inputBox(options: InputBoxOptions): Promise<string> {
   return input;
 }
 
-/** Like {@link quickPick}, but takes a single item without asking. What follows must name it, or be harmless. */
+/**
+ * Like {@link quickPick}, but takes a single item without asking. The next step must then name the item, or be
+ * harmless.
+ */
 export async function pickUnlessSingle<T extends QuickPickItem>(
   items: readonly T[],
   options: QuickPickOptions,
@@ -58,8 +61,8 @@ export async function pickUnlessSingle<T extends QuickPickItem>(
 
 /**
  * Like {@link quickPick}, but usable before all items are known.
- * @param allItems replaces `first` when it arrives; the highlighted item stays highlighted if it is among them
- * @throws Cancelled, and the error of `all` if the list is still open
+ * @param allItems replaces `initialItems` when it arrives; the highlighted item stays highlighted if it is among them
+ * @throws Cancelled, and the error of `allItems` if the list is still open
  */
 export async function growingQuickPick<T extends QuickPickItem>(
   initialItems: readonly T[],

@@ -28,7 +28,7 @@ export class UpdateThrottle {
     void Promise.all(deliveries).then(onDelivered);
   }
 
-  /** The page is gone, or has been loaded again. */
+  /** Stops waiting for a delivery, for example because the page is gone or has been loaded again. */
   reset(): void {
     clearTimeout(this.#deliveryTimer);
     this.#deliveryTimer = undefined;

@@ -33,7 +33,7 @@ interface PageState {
   readonly listed: boolean;
   readonly engine: EngineStatus;
   readonly now: number;
-  /** The same array until they change. */
+  /** The array stays the same object until the programs change. */
   readonly programs?: readonly ConnectedProgram[] | undefined;
   readonly outages?: readonly OutagePeriod[];
   readonly notChecked?: Text | undefined;
@@ -44,7 +44,7 @@ interface PageState {
   readonly step?: StepStatus | undefined;
 }
 
-/** Where the data comes from that is recorded over time. */
+/** The sources of the data that is recorded over time. */
 export interface PageDataSources {
   readonly history: Pick<ReplicationHistory, 'read' | 'outages'>;
   readonly activity: Pick<ActivityLogs, 'revision' | 'latest' | 'changesSince' | 'onChange'>;
@@ -183,7 +183,7 @@ export function toPageSnapshot(topology: TopologySnapshot): PageSnapshot {
   return { id, origin, engine, nodes, revision, ...topologyFieldsOf(topology) };
 }
 
-/** What can change besides the nodes. Every update has all of it. */
+/** The fields that can change besides the nodes. Every update has all of them. */
 function topologyFieldsOf(snapshot: PageSnapshot): Omit<PageUpdate, 'revision' | 'nodes' | 'order'> {
   const { name, shape, state, joining, exercise, runningOperations, partition } = snapshot;
   return { name, shape, state, joining, exercise, runningOperations, partition };

@@ -141,7 +141,7 @@ export class DashboardPanel implements vscode.Disposable {
     this.#scheduleUpdate();
   }
 
-  /** Stops serving the page. The panel itself is closed by VS Code or {@link Panels}. */
+  /** Stops serving the page. The panel itself is closed by VS Code or {@link DashboardPanels}. */
   dispose(): void {
     this.#isDisposed = true;
     clearTimeout(this.#updateTimer);
@@ -223,7 +223,7 @@ export class DashboardPanel implements vscode.Disposable {
     }, UPDATE_DELAY_MS);
   }
 
-  /** @param isUrgent whether the user is waiting for it, so that it does not wait for the window */
+  /** @param isUrgent whether the user is waiting for the update, which then bypasses the throttle */
   #update(isUrgent = Boolean(this.#pendingView ?? this.#selectedNodeId)): void {
     this.#panel.title = this.#title();
     // Also while the page is hidden: whoever looks into a missing program's code expects it to be listed afterwards.

@@ -195,7 +195,7 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
   });
 }
 
-/** The monitor of the engine that a topology is on, and the topology's records. */
+/** The monitor of the engine that a topology is on, and the sources of the topology's recorded data. */
 type PanelBackend = Pick<PanelOptions, 'monitor' | 'records'>;
 
 interface PanelBackends {
@@ -209,7 +209,7 @@ interface PanelBackends {
   onChange(listener: () => void): () => void;
 }
 
-/** The homes on all engines of this window. */
+/** The backends of all engines of this window. */
 export function createPanelBackends(
   sessions: EngineSessions,
   migrations: PageDataSources['migrations'],

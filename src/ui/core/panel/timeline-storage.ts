@@ -22,10 +22,10 @@ const KEY_PREFIX = 'timeline:';
 type StoredActivityLogs = Pick<ActivityLogs, 'latest' | 'merge' | 'onChange'>;
 
 /**
- * Keeps the timelines of discovered topologies across reloads, in the workspace's storage. Those of other topologies are
- * on their engine (`core/activity/timeline-volumes.ts`), but what is found of them here is read too. A timeline is
- * read when the engine first lists its topology. Those of topologies that it does not list are deleted a day after their
- * last entry, or a month after their last drill.
+ * Keeps the activity of discovered topologies across reloads, in the workspace's storage. That of other topologies is
+ * on their engine (see `core/activity`), but any of it that is found here is read too. A topology's activity is read
+ * when the engine first lists the topology. That of topologies which the engine does not list is deleted a day after
+ * the last entry, or a month after the last drill.
  */
 export class ActivityStorage {
   readonly #restoredIds = new Set<string>();

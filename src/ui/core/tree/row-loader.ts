@@ -1,4 +1,4 @@
-/** Elements that are no rows. No row's id has a line break. */
+/** Markers for tree elements that are not rows. No row's id has a line break. */
 const PROBE_PREFIX = '\nprobe\n';
 const FORMER_ID_SEPARATOR = '\nwas\n';
 
@@ -23,7 +23,7 @@ export const withRowIds = (arg: unknown): unknown =>
  * the probe's item, before anything is shown.
  */
 export class RowLoader {
-  /** The parent of each probe, given when it is that probe's turn. */
+  /** The parent of each probe. The promise resolves when it is that probe's turn. */
   readonly #probeParents = new Map<string, Promise<string>>();
 
   constructor(private readonly reveal: (element: string) => PromiseLike<void>) {}
@@ -38,7 +38,10 @@ export class RowLoader {
     return this.#probe(PROBE_PREFIX);
   }
 
-  /** Sends a change, and has these elements, their siblings and their ancestors fetched again. Await `idle` first. */
+  /**
+   * Sends a change, and has these elements, their siblings and their ancestors fetched again. Await `waitUntilIdle`
+   * first.
+   */
   async send(fire: () => void, elements: readonly string[]): Promise<void> {
     // The host forgets the rows in promise callbacks. The next tick comes after those, and before any message.
     let turn = Promise.resolve().then(() => new Promise<void>((resolve) => process.nextTick(resolve)));

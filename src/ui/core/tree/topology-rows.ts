@@ -320,7 +320,7 @@ function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnap
   return groupRow(`${topology.id}#sentinels`, view, rows);
 }
 
-/** None of its nodes was asked, so one of them may well be a master that responds. */
+/** Whether none of the shard's nodes has been queried, so that one of them may well be a master that responds. */
 const isShardUnknown = ({ master, replicas }: Shard): boolean =>
   !master && replicas.every((node) => isNotQueried(node) || node.answer.kind === 'pending');
 

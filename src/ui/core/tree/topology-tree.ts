@@ -29,8 +29,8 @@ const MIN_UPDATE_INTERVAL_MS = 210;
 const BYTE_SIZE_PATTERN = /\b\d[\d.,]* [KMGT]?B\b/g;
 
 /**
- * All rows below a row are drawn again with it. So such a row is not sent for a size that is only spoken, such as a
- * replica's lag, which differs at every look.
+ * Serializes a row's appearance for comparison. All rows below a row are drawn again with it, so a row with children is
+ * not sent for a size that only screen readers get, such as a replica's lag, which differs at every poll.
  */
 const appearanceKey = ({ view, children }: TreeRow): string =>
   JSON.stringify(
@@ -69,7 +69,7 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   #timer: NodeJS.Timeout | undefined;
   #isDisposed = false;
 
-  /** @param reveal that of the view which shows this tree */
+  /** @param reveal the `reveal` of the view that shows this tree */
   constructor(sessions: EngineSessions, reveal: (element: string) => PromiseLike<void>) {
     this.#sessions = sessions;
     this.#loader = new RowLoader(reveal);
@@ -178,7 +178,10 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
     this.#timer = setTimeout(() => void this.#updateIfStale(), MIN_UPDATE_INTERVAL_MS);
   }
 
-  /** They stay below their own top-level row, which is sent whenever they or their carrier change. */
+  /**
+   * Former elements stay below their own top-level row, which is sent whenever they or the row that carries them
+   * change.
+   */
   #attachFormerElements(): void {
     this.#formerElements.clear();
     for (const topRow of this.#topRows) {
@@ -203,7 +206,7 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
 
 const flattenRows = (row: TreeRow): TreeRow[] => [row, ...row.children.flatMap(flattenRows)];
 
-/** What has to be redrawn: everything, or certain rows including those below them. */
+/** The rows to redraw: all, or certain rows including those below them. */
 type TreeDifference = 'all' | readonly string[];
 
 /**

@@ -36,7 +36,7 @@ export function withNumber(spec: Spec, field: string, value: number | undefined)
   return { ...spec, [field]: value };
 }
 
-/** What the wizard looks up while it asks. None of it changes anything. */
+/** The lookups that the wizard makes while it asks. None of them changes anything. */
 export interface WizardContext extends Pick<Engine, 'machines' | 'absentMachines' | 'machineFacts'> {
   /** From the user's settings. */
   readonly defaultImage: string;

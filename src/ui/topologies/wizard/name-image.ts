@@ -106,8 +106,8 @@ export function looksLikeServer(image: string): boolean {
 }
 
 /**
- * The images to offer: the default and the newest official ones, then all official ones by product and version, then the engine's other
- * server images. If `wanted` is not among them, it comes first.
+ * The images to offer: the default and the newest official ones, then all official ones by product and version, then
+ * the engine's other server images. If `currentImage` is not among them, it comes first.
  */
 export function imageChoices(localImages: readonly string[], currentImage = ''): ImageChoice[] {
   const localNames = new Set(localImages.map(shortImageName));

@@ -146,8 +146,8 @@ class Prompt {
 }
 
 /**
- * One step: asks a question and returns the updated state, or undefined to go back; state that it passed to `keep`
- * before is not lost.
+ * One step: asks a question and returns the updated state, or undefined to go back. State that it has passed to
+ * `saveState` before is not lost.
  */
 export type PromptStep<S> = (
   ask: Prompt,
@@ -155,9 +155,7 @@ export type PromptStep<S> = (
   saveState: (currentState: S) => void,
 ) => Promise<S | undefined>;
 
-/**
- * How a sequence is presented. A nested one (`within`) has no step numbers, and its first step also has a back button.
- */
+/** How a sequence is presented. A nested one has no step numbers, and its first step also has a back button. */
 interface SequenceOptions {
   readonly title: string;
   readonly isNested?: boolean;

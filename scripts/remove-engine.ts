@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { builtInFolder, removeBuiltInEngine } from '../src/core/docker/connection/built-in-engine';
+import { builtInFolder, removeBuiltInEngine } from '../src/core/docker/built-in-engine';
 import { BUILT_IN_COMMAND } from '../test/lab/built-in-engine';
 import { live } from '../test/lab/lifetime';
 import { timedSay } from '../test/lab/say';

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { builtInSocket, stopBuiltInEngine } from '../src/core/docker/connection/built-in-engine';
+import { builtInSocket, stopBuiltInEngine } from '../src/core/docker/built-in-engine';
 import { listTopologyContainers } from '../src/core/docker/containers/list-containers';
-import { LABEL } from '../src/core/docker/labels';
 import { listTopologyVolumes } from '../src/core/docker/volumes/volumes';
+import { LABEL } from '../src/core/stored/labels';
 import { removeByLabel } from '../src/topologies/removal/remove-topology';
 import { copyBuiltImages } from '../test/built-in/copy-images';
 import { bundleEngine, startCopy } from '../test/built-in/own-engine';

@@ -2,17 +2,17 @@
 
 import { MigrationRegistry } from './core/activity/running-migrations';
 import type { Application, ClosableApplication, Features } from './core/application';
-import { TopologyLocks } from './core/locks/topology-locks';
 import {
   EngineMonitor,
   type EngineMonitorOptions,
   type MonitorFeatures,
 } from './core/monitor/engine-monitor';
-import { EngineSession, EngineSessions, type SessionFeatures } from './core/monitor/engine-sessions';
+import { EngineSession, EngineSessions, type SessionFeatures } from './core/sessions/engine-sessions';
+import { TopologyLocks } from './core/sessions/topology-locks';
 import { Discovery } from './diagnosis/discovery/discovery';
 import { Diagnostics } from './diagnosis/evidence/diagnostics';
 import { ExerciseProgressWriter, listExercises } from './learn/exercises/exercise-volumes';
-import { advanceExercise } from './learn/exercises/goals/progress';
+import { advanceExercise } from './learn/goals/progress';
 import { watchPartitionedWrites } from './topologies/lost-writes/keep-counting';
 
 const loadOnDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');

@@ -3,7 +3,8 @@
 export { nextStartOf } from './compose/projects/next-start';
 export { undoInterruptedDrillsOf } from './drills/drill/undo-interrupted-drill';
 export { listProgramNames, runWhileObservingPrograms } from './drills/programs/programs';
-export { collectExerciseEvidence, runAndRecordNodeAction } from './learn/exercises/exercise-evidence';
 export { storeExerciseResult } from './learn/exercises/results';
+export { collectExerciseEvidence } from './learn/exercises/runner/exercise-evidence';
+export { runAndRecordNodeAction } from './learn/exercises/runner/record-action';
 export { countFromBacklog } from './topologies/lost-writes/live-count';
 export * from './topologies/on-demand';

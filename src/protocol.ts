@@ -1,7 +1,8 @@
-import type { ActivityChange, ActivityEntry } from './core/activity/entry';
+import type { ActivityChange, ActivityEntry } from './core/model/activity-entry';
 import type { ClientAccess } from './core/model/observed/client-access';
 import type { NextStartSummary } from './core/model/observed/next-start';
-import type { FailoverCondition, Finding } from './core/model/rules/rule';
+import type { FailoverCondition } from './core/model/rules/examination';
+import type { Finding } from './core/model/rules/rule';
 import type { MigrationEnd, MigrationProgress } from './core/model/slots/migration-progress';
 import type {
   ClusterView,

@@ -1,4 +1,4 @@
-import type { ActivityEntry } from '../src/core/activity/entry';
+import type { ActivityEntry } from '../src/core/model/activity-entry';
 import { observedPartitionOf } from '../src/core/model/health/sides';
 import { shardNodesOf } from '../src/core/model/topology';
 import { formatNumber, formatTimeOfDay, localize, localizeDuration, t } from './l10n';

@@ -8,19 +8,11 @@ import { containerInspectResponse, containerListItem } from './container-views';
 import { type Containers, endpointFor } from './containers';
 import type { EventBus } from './events';
 import type { ExecOptions, Execs } from './execs';
-import {
-  API_VERSION,
-  type ApiRequest,
-  type ApiRoute,
-  conflict,
-  HttpError,
-  readJson,
-  route,
-  unsupported,
-} from './http';
+import { API_VERSION, type ApiRequest, type ApiRoute, readJson, route } from './http';
 import { type Images, imageInspectResponse, imageListItem } from './images';
 import { sendLog, tailOffset } from './log-file';
 import { gatewayOf, type NetworkCreateOptions, type NetworkRecord, type Networks } from './networks';
+import { conflict, HttpError, unsupported } from './refusal';
 import { type Volumes, volumeInspectResponse } from './volumes';
 
 export interface EngineServices {

@@ -4,8 +4,8 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { HttpError, notFound } from './http';
 import { isPrivileged, SERVER_UID } from './programs';
+import { HttpError, notFound } from './refusal';
 import { hostPathOf } from './root-folder';
 
 /** Without root, everything unpacked belongs to the current user. */

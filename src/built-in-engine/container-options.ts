@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
-import { HttpError, unsupported } from './http';
 import type { ImageConfig } from './image-config';
+import { HttpError, unsupported } from './refusal';
 
 export interface VolumeMount {
   readonly name: string;

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { HostConfig } from 'dockerode';
 import type { ContainerConfig, VolumeMount } from './container-options';
-import { conflict, HttpError } from './http';
 import {
   type ContainerProcesses,
   type ContainerProgram,
@@ -17,6 +16,7 @@ import {
 import { killOthersInSession, processorTime, signalMainProcess, signalSession } from './processes';
 import { type PortBinding, publishPorts } from './published-ports';
 import { writeRecord } from './records';
+import { conflict, HttpError } from './refusal';
 import { hasProgram, hostPathOf, resolveUser } from './root-folder';
 import { writeServerAddress } from './server-address';
 

@@ -12,11 +12,11 @@ import {
 } from './container';
 import { containerConfig, refuseUnsupported, volumeMountsOf } from './container-options';
 import type { EventBus } from './events';
-import { conflict, HttpError, notFound, unsupported } from './http';
 import type { Images } from './images';
 import { findFreeAddress, type Networks } from './networks';
 import { parsePortBindings } from './published-ports';
 import { newId, readRecordFiles } from './records';
+import { conflict, HttpError, notFound, unsupported } from './refusal';
 import { copyRoot, hostPathOf } from './root-folder';
 import type { Volumes } from './volumes';
 

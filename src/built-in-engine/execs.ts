@@ -1,18 +1,12 @@
 import { constants } from 'node:os';
 import { finished } from 'node:stream/promises';
 import type { EngineContainer } from './container';
-import {
-  conflict,
-  createFramingStream,
-  frameChunk,
-  type HijackedConnection,
-  HttpError,
-  notFound,
-} from './http';
+import { createFramingStream, frameChunk, type HijackedConnection } from './http';
 import { launchExec } from './launch';
 import { findChildTerminal } from './processes';
 import { runHostProgram } from './programs';
 import { newId } from './records';
+import { conflict, HttpError, notFound } from './refusal';
 
 export interface ExecOptions {
   readonly Cmd: readonly string[];

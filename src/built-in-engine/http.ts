@@ -1,27 +1,7 @@
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import { type Duplex, Readable, Transform, type Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-
-/** Why a request is refused: an HTTP status and a message, which is Docker's own where it has one. */
-export class HttpError extends Error {
-  override readonly name = 'Refusal';
-  constructor(
-    readonly status: number,
-    message: string,
-  ) {
-    super(message);
-  }
-}
-
-export const notFound = (message: string): HttpError => new HttpError(404, message);
-
-export const conflict = (message: string): HttpError => new HttpError(409, message);
-
-/**
- * The error for something that only a real container engine can do. `action` completes "The built-in engine cannot …".
- */
-export const unsupported = (action: string): HttpError =>
-  new HttpError(501, `The built-in engine cannot ${action}. A Docker engine can.`);
+import { HttpError, unsupported } from './refusal';
 
 /** A connection taken over as a program's input and output. */
 export interface HijackedConnection {

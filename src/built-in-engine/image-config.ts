@@ -1,4 +1,4 @@
-import { unsupported } from './http';
+import { unsupported } from './refusal';
 
 /** How an image is run, in the field names of Docker's API. */
 export interface ImageConfig {

@@ -20,11 +20,12 @@ import { apiRoutes } from './api';
 import { Containers } from './containers';
 import { EventBus } from './events';
 import { Execs } from './execs';
-import { type ApiRoute, createApiServer, HttpError, route } from './http';
+import { type ApiRoute, createApiServer, route } from './http';
 import { Images } from './images';
 import { assertProgramsInstalled } from './launch';
 import { Networks } from './networks';
 import { findProgram } from './programs';
+import { HttpError } from './refusal';
 import { Volumes } from './volumes';
 
 /** `main FOLDER`: runs an engine that keeps its state and its socket, `engine.sock`, in that folder. */

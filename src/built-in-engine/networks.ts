@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { conflict, HttpError, notFound, unsupported } from './http';
 import { newId, readRecordFiles, writeRecord } from './records';
+import { conflict, HttpError, notFound, unsupported } from './refusal';
 
 export interface NetworkRecord {
   readonly id: string;

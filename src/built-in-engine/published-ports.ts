@@ -1,6 +1,6 @@
 import { connect, createServer, type Server } from 'node:net';
 import type { HostConfig } from 'dockerode';
-import { HttpError, unsupported } from './http';
+import { HttpError, unsupported } from './refusal';
 
 export interface PortBinding {
   readonly inside: number;

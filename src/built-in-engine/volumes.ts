@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HttpError, notFound } from './http';
 import { readRecordFiles, writeRecord } from './records';
+import { HttpError, notFound } from './refusal';
 
 export interface Volume {
   readonly name: string;

@@ -2,6 +2,7 @@
 
 // `lint --fix` needs these only for a backup.
 export { createApplication } from './core/application';
+export { readLogin } from './core/arguments/password';
 export * as completionCommands from './core/completion/completion';
 export * as repairCommands from './diagnosis/repair';
 export * as reportCommands from './diagnosis/report';
@@ -9,7 +10,6 @@ export * as drillCommands from './drills/drill';
 export * as exerciseCommands from './learn/exercise';
 export * as redisCliCommands from './learn/redis-cli';
 export * as applyCommands from './topologies/apply';
-export { readLogin } from './topologies/arguments/password';
 export * as backupCommands from './topologies/backup';
 export * as connectCommands from './topologies/connect';
 export * as diffCommands from './topologies/diff';

@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 import { version } from '../../package.json';
-import { BUILT_IN_SETTING, SWARM_PREFIX } from '../core/docker/connection/endpoint';
+import { BUILT_IN_SETTING, SWARM_PREFIX } from '../core/docker/endpoint';
 import { explainParserError } from './core/arguments/parser-errors';
 import { formatOverview, HELP_CONFIGURATION } from './core/help';
 import { parseDuration, parseRegistryPrefixOption, withSubcommands } from './core/options';
@@ -14,7 +14,7 @@ const loadFromOtherCommands =
 
 /** The file that adds each feature's commands. */
 const FEATURES: readonly Feature[] = [
-  ['run', () => import('./topologies/run/run')],
+  ['run', () => import('./run/run')],
   ['up down remove-engine', loadFromOtherCommands('lifecycleCommands')],
   ['apply', loadFromOtherCommands('applyCommands')],
   ['ls', () => import('./topologies/ls')],

@@ -1,10 +1,10 @@
 import { setFlagsFromString } from 'node:v8';
 import { CommanderError } from 'commander';
+import { explainPasswordValue } from './core/arguments/password';
 import { EXIT_OK, EXIT_USAGE_ERROR } from './core/exit-codes';
 import { surviveClosedOutput } from './core/output';
 import { createProgram } from './program';
-import { explainPasswordValue } from './topologies/arguments/password';
-import { withProgramSeparator } from './topologies/run/run-arguments';
+import { withProgramSeparator } from './run/run-arguments';
 
 /**
  * Polling and copying keep almost nothing, but V8 answers their steady garbage by growing the heap by 100 MB or more. V8

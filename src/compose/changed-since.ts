@@ -2,7 +2,7 @@
 
 import { parseAssignment } from '../core/startup/container';
 import { plainWord, spansOf } from '../core/startup/traced';
-import type { ComposeProblem } from './checks/check-context';
+import type { ComposeProblem } from './problem';
 import type { ComposeService } from './read/model';
 import {
   type ComposeServerStart,

@@ -1,8 +1,9 @@
 /** The result of fixing one problem after another in copies of the files, with a new check after each. */
 import { render, type Text, text } from '../core/model/text';
-import { type ComposeProblem, problemKey } from './checks/check-context';
+import { problemKey } from './checks/check-context';
 import type { StartCheck } from './checks/check-start';
 import { DraftEditor, type PatchDraft } from './edit/apply-changes';
+import type { ComposeProblem } from './problem';
 import type { LintRule } from './rules';
 import { type ComposeSetup, type ComposeSources, serviceNameOf } from './setup';
 

@@ -6,10 +6,10 @@ import { groupBy } from '../core/model/util/collections';
 import type { SourceSpan } from '../core/startup/traced';
 import { describeStepsAfterEdit } from './built-files';
 import type { ServiceChange } from './change';
-import type { ComposeProblem } from './checks/check-context';
 import { describeChange } from './describe-change';
 import { expandChange, type PatchDraft } from './edit/apply-changes';
 import { maskedDiff } from './edit/shown-diff';
+import type { ComposeProblem } from './problem';
 import type { ComposeMachine } from './read/model';
 import { type ComposeSetup, findMember } from './setup';
 

@@ -3,10 +3,10 @@
 import type { PatchedFile } from '../core/model/observed/next-start';
 import { getOrCreate, groupBy, memoizeByObject } from '../core/model/util/collections';
 import type { SourceSpan } from '../core/startup/traced';
-import type { ComposeProblem } from './checks/check-context';
-import { applyTextEdits, indentAt, lineBreakOf, lineEnd, lineStart } from './edit/text-edit';
+import type { ComposeProblem } from './problem';
 import { allServices } from './read/compare-readings';
 import type { ComposeService } from './read/model';
+import { applyTextEdits, indentAt, lineBreakOf, lineEnd, lineStart } from './read/text-edit';
 import type { LintRule } from './rules';
 import type { ComposeSetup } from './setup';
 

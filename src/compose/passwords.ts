@@ -9,8 +9,8 @@ import {
 import type { Text } from '../core/model/text';
 import { memoizeByObject } from '../core/model/util/collections';
 import { spansOf, type TracedText, textOf, untraced, type Word } from '../core/startup/traced';
-import { closestKnownSetting, splitDirective } from './checks/setting-forms';
 import { directivesNamed, type TracedDirective } from './read/service-start';
+import { closestKnownSetting, splitDirective } from './setting-spelling';
 import type { ComposeMember, ComposeSetup } from './setup';
 
 const PASSWORD_OPTION = /^(-a|--pass(word)?|--requirepass|--masterauth)$/;

@@ -4,13 +4,14 @@ import { render, type Text, text } from '../core/model/text';
 import { firstOfEach, groupBy } from '../core/model/util/collections';
 import { filePositionOf } from '../core/startup/traced';
 import { findUnappliedEdit, type UnappliedEdit } from './changed-since';
-import { type ComposeProblem, isFindingOfKind, type LiveState, problemKey } from './checks/check-context';
+import { isFindingOfKind, type LiveState, problemKey } from './checks/check-context';
 import { checkStart, type StartCheck } from './checks/check-start';
 import { findMisreadSettings } from './checks/misread';
 import { canBePatched, fixProblems } from './cure';
 import { buildPatch, describeChanges, describeManualFix, visibleSpanOf } from './describe-problems';
 import { mergeByService } from './describe-start';
 import { createPasswordMask, maskTextArgs } from './passwords';
+import type { ComposeProblem } from './problem';
 import {
   type ComposeSetup,
   type ComposeSources,

@@ -4,8 +4,8 @@ import type { DataFolder, ServerToBackUp } from '../core/model/observed/next-sta
 import { firstOfEach, groupBy } from '../core/model/util/collections';
 import { deepEqual } from '../core/model/util/deep-equal';
 import { resolveContainerPath } from '../core/startup/container';
-import { seemsToRunRedis } from './checks/groups';
 import { changedMembers } from './edit/edit-effects';
+import { seemsToRunRedis } from './is-redis';
 import { serviceMountAt } from './read/container-files';
 import type { ComposeProject } from './read/model';
 import { directivesNamed, effectiveSetting } from './read/service-start';

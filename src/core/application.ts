@@ -1,15 +1,16 @@
 import type { MigrationRegistry } from './activity/running-migrations';
 import type { ActivityLogs } from './activity/timelines';
-import type { TopologyLocks } from './locks/topology-locks';
 import type { Log } from './model/log';
 import type { NextStart } from './model/observed/next-start';
 import type { OperationContext } from './model/operation-context';
-import type { Examination, Finding } from './model/rules/rule';
+import type { Examination } from './model/rules/examination';
+import type { Finding } from './model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
 import type { Text } from './model/text';
 import type { EngineMonitor } from './monitor/engine-monitor';
-import type { EngineSessions } from './monitor/engine-sessions';
 import type { Diagnoser } from './monitor/roles';
+import type { EngineSessions } from './sessions/engine-sessions';
+import type { TopologyLocks } from './sessions/topology-locks';
 
 /** The functions that use cases need from folders that they may not import. src/features.ts hands them in. */
 export interface Features {

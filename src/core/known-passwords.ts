@@ -2,10 +2,11 @@
  * The passwords that this process has read or logged in with, to hide them in what servers and their scripts print.
  * One list serves all servers, because one may print the password of another.
  */
-import { parseLog } from './logs/parse-log';
+
 import { maskSecrets } from './model/mask';
 import { createPasswordMasker, isOrdinaryWord, wordsInNames } from './model/mask-values';
 import type { ServerLogEntry } from './model/observed/evidence';
+import { parseLog } from './model/parse/parse-log';
 import { passwordForSentinels } from './model/secrets';
 
 /** Likely passwords that servers also print as words. Hiding them would garble the messages that explain a problem. */

@@ -5,8 +5,8 @@ import type { InterruptedDrill } from '../core/model/observed/interrupted-drill'
 import type { OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { type Text, text } from '../core/model/text';
-import type { TopologyLocation } from '../core/monitor/engine-sessions';
-import { relistAllEngines, topologyNamed } from '../core/monitor/lookup';
+import type { TopologyLocation } from '../core/sessions/engine-sessions';
+import { relistAllEngines, topologyNamed } from '../core/sessions/lookup';
 import { checkLeftoverChanges } from './temporary-changes/check-left-changes';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */

@@ -1,4 +1,5 @@
-import { LossRefused, type OperationContext } from '../core/model/operation-context';
+import type { OperationContext } from '../core/model/operation-context';
+import { LossRefused } from '../core/model/refuse-loss';
 import type { Text } from '../core/model/text';
 
 /** The text that a user reads before agreeing to a change. */

@@ -1,11 +1,9 @@
-import type { ActivitySeverity } from '../core/activity/entry';
 import type { ActivityLogs, OperationStart } from '../core/activity/timelines';
 import type { Application } from '../core/application';
 import { removeUnstartedHelpersOfVolume } from '../core/docker/containers/helper-container';
-import { LABEL } from '../core/docker/labels';
 import { listBackupVolumes, removeVolume } from '../core/docker/volumes/volumes';
-import { TopologyBusy } from '../core/locks/topology-locks';
 import { isWorkLeaseOf, revokeWorkLeases, takeWorkLease } from '../core/locks/work-lease';
+import type { ActivitySeverity } from '../core/model/activity-entry';
 import { isStopped } from '../core/model/capabilities';
 import { assertActionPossible } from '../core/model/conditions';
 import { Cancelled, describeWithCause, errorMessage, Failure, warnOnError } from '../core/model/failure';
@@ -15,10 +13,13 @@ import type { OperationEffects, TopologySnapshot } from '../core/model/snapshot'
 import { isReadOnly, readOnlyFailure } from '../core/model/sources';
 import { joinTexts, type Text, text } from '../core/model/text';
 import type { NodeControl } from '../core/monitor/roles';
+import { TopologyBusy } from '../core/sessions/topology-locks';
+import { LABEL } from '../core/stored/labels';
 import { cancelableDelay } from '../core/wait';
-import { refreshTimeSeries } from './nodes/modules';
+import { refreshTimeSeries } from './nodes/refresh-time-series';
 import { secureSentinels } from './servers/close-sentinels';
-import { makeTopologyPermanent, withUncountedReads } from './temporary/keep-topology';
+import { makeTopologyPermanent } from './temporary/keep-topology';
+import { withUncountedReads } from './temporary/read-unused-topology';
 import { undoLeftoverChanges } from './temporary-changes/undo-left-changes';
 
 interface OperationOutcome {

@@ -13,8 +13,9 @@ import {
 } from './core/engines';
 import { COMMAND_GROUPS, groupCommand } from './core/groups';
 import { setRegistryPrefix } from './core/registry-prefix';
-import { addFromKubernetes, addServers, removeServers } from './diagnosis/addresses';
+import { addServers, removeServers } from './diagnosis/addresses';
 import { belongsToCommand } from './diagnosis/belongs-to';
+import { addFromKubernetes } from './diagnosis/kubernetes';
 import { copyDiagnosis, fixCommand, verifyCommand } from './diagnosis/repair';
 import { howBuiltCommand, saveTopologyReport } from './diagnosis/report';
 import { checkClusterCommand, stopClusterCheckCommand } from './drills/cluster-check';

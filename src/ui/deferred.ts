@@ -11,7 +11,7 @@ export {
   TOPOLOGY_FORMAT,
 } from '../topologies/topology-file/topology-file';
 export { COMMANDS } from './commands';
-export { runPageCall } from './core/panel/page-calls';
+export { runPageCall } from './dashboard/page-calls';
 export { decideConflict } from './diagnosis/repair';
 export { undoInterruptedDrills } from './drills/drill';
 export { performTask } from './topologies/topology-file-commands';

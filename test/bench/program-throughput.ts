@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { parseInfo } from '../../src/core/model/parse/info';
 import { defaultSpec } from '../../src/core/model/spec';

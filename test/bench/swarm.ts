@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { MigrationRegistry } from '../../src/core/activity/running-migrations';
-import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';

@@ -1,6 +1,6 @@
 import { homedir, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { type ClusterSpec, defaultSpec } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';

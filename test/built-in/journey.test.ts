@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
-import { builtInFolder, stopBuiltInEngine } from '../../src/core/docker/connection/built-in-engine';
+import { builtInFolder, stopBuiltInEngine } from '../../src/core/docker/built-in-engine';
 import { journey } from '../journey/journey';
 
 const data = mkdtempSync(join(tmpdir(), 'built-in-'));

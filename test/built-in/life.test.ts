@@ -15,7 +15,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { builtInSocket, removeBuiltInEngine } from '../../src/core/docker/connection/built-in-engine';
+import { builtInSocket, removeBuiltInEngine } from '../../src/core/docker/built-in-engine';
 import { inspectContainer, startContainer, stopContainer } from '../../src/core/docker/containers/containers';
 import { execInContainer } from '../../src/core/docker/exec/exec';
 import { readContainerFile } from '../../src/core/docker/files/files';

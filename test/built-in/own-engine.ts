@@ -2,11 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import type { TestProject } from 'vitest/node';
-import {
-  builtInSocket,
-  startBuiltInEngine,
-  stopBuiltInEngine,
-} from '../../src/core/docker/connection/built-in-engine';
+import { builtInSocket, startBuiltInEngine, stopBuiltInEngine } from '../../src/core/docker/built-in-engine';
 import { isBuiltIn, useBuiltInEngine } from '../lab/built-in-engine';
 import { ensureImages, ensureNotRedis, imagesOfRun, RARE_IMAGES } from '../lab/images';
 import { withAnyLock } from '../lab/lock';

@@ -6,15 +6,15 @@ import {
   lm,
   type PreparedToolInvocation,
 } from 'vscode';
+import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/api/changing-tools';
 import type { AssistantTool } from '../../src/api/core/tool';
-import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/api/tools';
 import { createTool, removeTool } from '../../src/api/topologies/lifecycle-tools';
 import { ownSlots } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { observedRole } from '../../src/core/model/topology';
 import type { TestApi } from '../../src/extension';
-import { lazyLanguageModelTool } from '../../src/ui/core/assistant-tools';
+import { lazyLanguageModelTool } from '../../src/ui/assistant-tools';
 import { eventually } from './eventually';
 import { activated, extensionUnderTest } from './extension';
 import { Topologies } from './topologies';

@@ -13,7 +13,7 @@ import type { TestApi } from '../../src/extension';
 import { READY_FOR_PASSWORD } from '../../src/learn/redis-cli/redis-cli';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
-import { NodeTerminal } from '../../src/ui/learn/redis-cli-terminal';
+import { NodeTerminal } from '../../src/ui/topologies/redis-cli-terminal';
 import { eventually } from './eventually';
 import { activated } from './extension';
 

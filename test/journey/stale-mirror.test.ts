@@ -2,7 +2,7 @@
 // @module-tag docker
 
 import { afterAll, beforeAll, expect } from 'vitest';
-import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../src/core/docker/endpoint';
 import { requireExisting } from '../../src/core/model/failure';
 import { silentLog } from '../../src/core/model/log';
 import { createMonitor } from '../../src/features';

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AddressMonitor } from '../../src/diagnosis/addresses/address-monitor';
 import { Diagnostics } from '../../src/diagnosis/evidence/diagnostics';
-import { findPods } from '../../src/diagnosis/kubernetes/watch-pods';
+import { AddressMonitor } from '../../src/diagnosis/watch/address-monitor';
+import { findPods } from '../../src/diagnosis/watch/watch-pods';
 import { work } from '../fixtures/fixture';
 import { projectDir } from '../lab/paths';
 import { testLog } from '../lab/test-log';

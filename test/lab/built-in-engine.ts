@@ -6,7 +6,7 @@ import {
   builtInSocket,
   startBuiltInEngine,
   stopBuiltInEngine,
-} from '../../src/core/docker/connection/built-in-engine';
+} from '../../src/core/docker/built-in-engine';
 import { DOCKER_COMMAND } from './debian';
 import { programOf } from './engines/program';
 import { projectDir } from './paths';

@@ -12,8 +12,8 @@ import {
 } from 'node:fs';
 import { homedir, tmpdir, uptime } from 'node:os';
 import { basename, join } from 'node:path';
-import { connectEngine } from '../../src/core/docker/connection/connect-engine';
-import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { connectEngine } from '../../src/core/docker/connect-engine';
+import { resolveEndpoint } from '../../src/core/docker/endpoint';
 import { isCreatorGone, thisCreator } from './creator';
 import { endProcessesWith } from './engines/end-processes';
 import { removeFolder } from './engines/remove-folder';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { ActivityEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import type { ExercisePlan } from '../../src/core/model/exercise-plan';
 import { requireExisting } from '../../src/core/model/failure';
 import { text } from '../../src/core/model/text';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ActivityEntry } from '../../src/core/activity/entry';
 import { lossEntry } from '../../src/core/activity/loss-entry';
 import { ActivityLog } from '../../src/core/activity/timeline';
+import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import type { DataLoss } from '../../src/core/model/losses/data-loss';
 import { toSharedEntry } from '../../src/core/stored/activity';
 import { loadAxe, violations } from './axe';

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { ActivityEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { Finding } from '../../src/core/model/rules/rule';
 import { text } from '../../src/core/model/text';

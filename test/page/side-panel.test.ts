@@ -1,6 +1,6 @@
 // @module-tag long
 import { expect, test } from 'vitest';
-import type { ActivityEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, facts, node, sidePanel, throughputChart } from './parts';
 import { cluster } from './snapshots/cluster';

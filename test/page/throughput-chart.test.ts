@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ActivityEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import { text } from '../../src/core/model/text';
 import type { HistoryData } from '../../src/core/monitor/history/replication-history';
 import { pages } from './open-page';

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import type { MessageToPage, PageSnapshot } from '../../src/protocol';
-import { diffPageSnapshots } from '../../src/ui/core/panel/page-feed';
+import { diffPageSnapshots } from '../../src/ui/dashboard/page-feed';
 import { secondOf } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
 

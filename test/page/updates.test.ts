@@ -1,7 +1,7 @@
 // @module-tag long
 import { expect, test } from 'vitest';
 import type { MessageToPage, PageSnapshot } from '../../src/protocol';
-import { diffPageSnapshots } from '../../src/ui/core/panel/page-feed';
+import { diffPageSnapshots } from '../../src/ui/dashboard/page-feed';
 import { growth, HALF_AN_HOUR } from './memory';
 import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, node, shape, sidePanel } from './parts';

@@ -1,9 +1,9 @@
 // Changes a topology with the command line, and takes the truth from its servers: whatever a command says, no data may
 // differ afterwards, and what it calls done must be so.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LABEL } from '../../src/core/docker/labels';
 import { listBackups } from '../../src/core/docker/volumes/volumes';
 import type { Persistence } from '../../src/core/model/spec';
+import { LABEL } from '../../src/core/stored/labels';
 import { deleteBackups } from '../../src/topologies/backup/backup';
 import { cli } from '../fixtures/command-line';
 import { Fixture, work } from '../fixtures/fixture';

@@ -9,7 +9,7 @@ import {
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { observedRole, requireContainer } from '../../src/core/model/topology';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
-import { shardFor } from '../../src/topologies/failover/plan-failover';
+import { shardFor } from '../../src/topologies/nodes/shard-roles';
 import { pickOne } from '../lab/random';
 import type { PlannedFault } from './plan-round';
 import { lacking } from './recover';

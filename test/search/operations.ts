@@ -13,17 +13,14 @@ import { planPossibleDrill } from '../../src/drills/drill/prepare-drill';
 import { backUpTopology, restoreTopology } from '../../src/topologies/backup/backup';
 import { describeFailoverOutcome, failOver, promoteReplica } from '../../src/topologies/failover/failover';
 import { planPromotions } from '../../src/topologies/failover/plan-failover';
+import { type NodeActionName, runNodeAction } from '../../src/topologies/node-actions/node-actions';
 import { prepareAddition } from '../../src/topologies/scaling/add-nodes';
 import type { AdditionRequest } from '../../src/topologies/scaling/plan-addition';
 import { planNodeRemoval } from '../../src/topologies/scaling/plan-removal';
 import { growTopology, shrinkTopology } from '../../src/topologies/scaling/scaling';
 import { migrateSlots } from '../../src/topologies/slots/migration';
 import { type MigrationRequest, planMoves } from '../../src/topologies/slots/plans/plan-migration';
-import {
-  findLossesOfRestart,
-  findLossesOfStop,
-} from '../../src/topologies/start-stop/newest-copy/before-stop';
-import { type NodeActionName, runNodeAction } from '../../src/topologies/start-stop/node-actions';
+import { findLossesOfRestart, findLossesOfStop } from '../../src/topologies/start-stop/before-stop';
 import { pickOne } from '../lab/random';
 import type { OperationKind } from './plan-round';
 

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LABEL } from '../../src/core/docker/labels';
 import { listBackups } from '../../src/core/docker/volumes/volumes';
 import { errorMessage } from '../../src/core/model/failure';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Shape } from '../../src/core/model/spec';
 import { observedRole } from '../../src/core/model/topology';
+import { LABEL } from '../../src/core/stored/labels';
 import { createEngineApplication } from '../../src/features';
 import { deleteBackups } from '../../src/topologies/backup/backup';
 import { tearDownTopology } from '../../src/topologies/create/create';

@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../src/core/docker/endpoint';
 import { Cancelled, errorMessage, Failure } from '../../src/core/model/failure';
 import type { Log } from '../../src/core/model/log';
 import { render } from '../../src/core/model/text';

@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { name as packageName, version } from '../../package.json';
-import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../src/core/docker/endpoint';
 import { Fixture } from '../fixtures/fixture';
 import { removeNamed } from '../lab/engines/remove-named';
 import { Wire } from '../lab/engines/wire';

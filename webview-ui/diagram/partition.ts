@@ -1,14 +1,14 @@
-import { describeWrites } from '../../src/core/model/format';
+import { sideNameList } from '../../src/core/model/health/describe-split';
 import {
   describeUncoveredSlots,
   type ObservedPartition,
   type PartitionSide,
-  sideNameList,
   successorAcrossPartition,
 } from '../../src/core/model/health/sides';
 import { isMajority } from '../../src/core/model/sizes';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { type Shard, shardNodesOf } from '../../src/core/model/topology';
+import { describeWrites } from '../../src/core/model/write-count';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { shardTints, tintClass } from '../slots/tints';

@@ -1,12 +1,13 @@
 import type { ClientImpact, DrillReport, WriteOutage } from '../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../src/core/model/observed/program-impact';
 import { text } from '../../src/core/model/text';
-import { type DrillPhase, drillPhases, programPhases } from '../../src/drills/drill/drill-phases';
 import {
-  longestWaitMs,
+  type DrillPhase,
+  drillPhases,
   PRE_FAULT_DURATION_MS,
-  WRITE_COUNT_INTERVAL_MS,
-} from '../../src/drills/drill/drill-result';
+  programPhases,
+} from '../../src/drills/drill/drill-phases';
+import { longestWaitMs, WRITE_COUNT_INTERVAL_MS } from '../../src/drills/drill/drill-result';
 import { judgedPrograms } from '../../src/drills/drill/with-programs/program-figures';
 import { programSummary, programTitle, programVerdict } from '../../src/drills/programs/program-impact';
 import { localize, localizeDuration, t } from '../l10n';

@@ -20,15 +20,15 @@ import {
   describeFailedRequests,
   describeInterruption,
   describeLostWrites,
-  describeRequests,
   GRADE_LABELS,
   judgedPrograms,
   longestInterruptionMs,
   programsGrade,
   programsHeadline,
 } from '../../src/drills/drill/with-programs/program-figures';
+import { describeRequests } from '../../src/drills/drill/with-programs/program-run';
 import { programTitle } from '../../src/drills/programs/program-impact';
-import { shardFor } from '../../src/topologies/failover/plan-failover';
+import { shardFor } from '../../src/topologies/nodes/shard-roles';
 import { formatNumber, localize, localizeAll, localizeDuration, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo } from '../rendering/memo';

@@ -1,9 +1,9 @@
 import {
   describePartitionImpact,
   describeSides,
-  type ObservedPartition,
   partitionHeadline,
-} from '../../src/core/model/health/sides';
+} from '../../src/core/model/health/describe-split';
+import type { ObservedPartition } from '../../src/core/model/health/sides';
 import { formatTimeOfDay, localize, localizeDuration, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { findingsButton } from '../side-panel/findings';

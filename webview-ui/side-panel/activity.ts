@@ -1,11 +1,11 @@
+import { mainSteps } from '../../src/core/activity/main-steps';
 import {
   type ActivityEntry,
   type ActivityKind,
   type ActivitySeverity,
   type ActivityStep,
   sortTimeOf,
-} from '../../src/core/activity/entry';
-import { mainSteps } from '../../src/core/activity/main-steps';
+} from '../../src/core/model/activity-entry';
 import { type FailoverProgress, failoversInProgress } from '../../src/core/model/health/failover-progress';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { reverseMoves } from '../../src/topologies/slots/plans/move-back';

@@ -1,4 +1,4 @@
-import type { FailoverCondition } from '../../src/core/model/rules/rule';
+import type { FailoverCondition } from '../../src/core/model/rules/examination';
 import {
   describeConditionOutcome,
   failoverOutlook,

@@ -3,8 +3,8 @@ import { BUILT_IN_STEPS, type BuiltInStepId } from '../../src/core/model/exercis
 import { seriousFindings } from '../../src/core/model/health/topology-health';
 import type { Text } from '../../src/core/model/text';
 import { findFailedMeets } from '../../src/learn/console/addresses';
-import { findShortcomings } from '../../src/learn/exercises/goals/progress';
-import { mistakeShortcoming, type Shortcoming } from '../../src/learn/exercises/goals/shortcoming';
+import { findShortcomings } from '../../src/learn/goals/progress';
+import { mistakeShortcoming, type Shortcoming } from '../../src/learn/goals/shortcoming';
 import { taskInHeader } from '../header/exercise';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';

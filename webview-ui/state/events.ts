@@ -1,4 +1,4 @@
-import { type ActivityChange, type ActivityEntry, sortTimeOf } from '../../src/core/activity/entry';
+import { type ActivityChange, type ActivityEntry, sortTimeOf } from '../../src/core/model/activity-entry';
 import type { Text } from '../../src/core/model/text';
 import { memoizeByObject } from '../../src/core/model/util/collections';
 import { isEventText, storedEventText } from '../../src/core/stored/event-texts';

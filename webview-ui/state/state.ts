@@ -1,6 +1,7 @@
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { NextStartSummary } from '../../src/core/model/observed/next-start';
-import type { FailoverCondition, Finding } from '../../src/core/model/rules/rule';
+import type { FailoverCondition } from '../../src/core/model/rules/examination';
+import type { Finding } from '../../src/core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Text } from '../../src/core/model/text';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';

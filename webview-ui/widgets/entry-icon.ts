@@ -1,4 +1,4 @@
-import type { ActivityEntry, ActivityKind, ActivityTopic } from '../../src/core/activity/entry';
+import type { ActivityEntry, ActivityKind, ActivityTopic } from '../../src/core/model/activity-entry';
 import type { IconName } from './icons';
 
 const ICONS_BY_KIND: Readonly<Record<ActivityKind, IconName>> = {

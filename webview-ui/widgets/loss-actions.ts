@@ -1,4 +1,4 @@
-import type { ActivityEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import { backupNameOf } from '../../src/core/model/losses/data-loss';
 import type { PageActions } from '../state/scene';
 import { actionLabel } from './action-labels';

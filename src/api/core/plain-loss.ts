@@ -1,5 +1,5 @@
-import type { ActivityEntry } from '../../core/activity/entry';
 import { nodeNameFromId } from '../../core/activity/timeline-event';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import { backupNameOf, isCertainLoss } from '../../core/model/losses/data-loss';
 import { render, type Translate } from '../../core/model/text';
 

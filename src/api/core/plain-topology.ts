@@ -7,14 +7,15 @@ import {
   CLIENT_ORIGINS,
   type ClientAccess,
 } from '../../core/model/observed/client-access';
+import type { CheckGap, FailoverCondition } from '../../core/model/rules/examination';
 import { describeRepair } from '../../core/model/rules/repair-text';
-import { type CheckGap, type FailoverCondition, type Finding, idsOf } from '../../core/model/rules/rule';
+import { type Finding, idsOf } from '../../core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { hostOf, lagBytes, masterOf, observedRole } from '../../core/model/topology';
 import { describeClientAccess } from '../../diagnosis/client-access/client-access';
-import { findingKind, findingName } from '../../diagnosis/repair/plans/finding-name';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
+import { findingKind, findingName } from '../../diagnosis/repair-plans/finding-name';
 import type { FailoverOutcome } from '../../topologies/failover/failover-plan';
 import type { ReshardOutcome } from '../../topologies/slots/migration';
 

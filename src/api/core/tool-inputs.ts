@@ -2,12 +2,8 @@ import * as z from 'zod/mini';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import { CLIENT_ORIGINS } from '../../core/model/observed/client-access';
 import type { Text } from '../../core/model/text';
-import {
-  DEFAULT_HOLD_DURATION_MS,
-  FAULT_DESCRIPTIONS,
-  FAULT_NAMES,
-  MAX_HOLD_DURATION_MS,
-} from '../../drills/faults/fault-options';
+import { FAULT_DESCRIPTIONS, FAULT_NAMES } from '../../drills/faults/fault-names';
+import { DEFAULT_HOLD_DURATION_MS, MAX_HOLD_DURATION_MS } from '../../drills/faults/fault-options';
 import { normalizeFields, truncateAtMaxProblems } from '../../topologies/topology-file/topology-fields';
 import { SHAPE_NAMES, topologySchema } from '../../topologies/topology-file/topology-schema';
 import { invalidInputFailure, quoteNames, readUnknownArguments } from './unknown-arguments';

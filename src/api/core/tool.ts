@@ -3,7 +3,7 @@ import { Failure } from '../../core/model/failure';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate, text } from '../../core/model/text';
-import type { KeyConflictResolver } from '../../diagnosis/repair/plans/repair-plan';
+import type { KeyConflictResolver } from '../../diagnosis/repair-plans/repair-plan';
 import { openTopology } from '../../topologies/find-topologies';
 import type { Confirmation } from '../../topologies/proposal';
 import { parseToolInput, readToolInput, type ToolInput, type ToolName } from './tool-inputs';

@@ -9,12 +9,12 @@ import { proposeApply } from '../../topologies/apply/apply';
 import { CannotChangeInPlace } from '../../topologies/apply/apply-plan';
 import { changeRequest } from '../../topologies/apply/requested-changes';
 import { wantedSpec } from '../../topologies/apply/wanted-spec';
-import { proposeClone } from '../../topologies/backup/propose-clone';
 import { seedOf } from '../../topologies/backup/seed';
-import { proposeCreation, proposeTopologyRemoval } from '../../topologies/create/propose-creation';
+import { proposeClone } from '../../topologies/clone/propose-clone';
 import { currentSpecOf } from '../../topologies/export/current-spec';
 import { queryTopology, readTopology } from '../../topologies/find-topologies';
 import { specFromFields } from '../../topologies/topology-file/topology-fields';
+import { proposeCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
 import { type AssistantTool, defineChangingTool } from '../core/tool';
 
 /** Passwords are generated here and never returned to the assistant; the user copies them. */

@@ -6,7 +6,7 @@ import { fixProjects, type LintRun, lintProjects, planFixes, withNextFix } from 
 import { type LintJson, lintToJson } from '../../compose/lint/plain-lint';
 import type { ProjectEngine } from '../../compose/projects/keep-data';
 import type { ClosableApplication } from '../../core/application';
-import { hasEngineAt, resolveEndpoint } from '../../core/docker/connection/endpoint';
+import { hasEngineAt, resolveEndpoint } from '../../core/docker/endpoint';
 import type { Engine } from '../../core/docker/engine';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';

@@ -2,10 +2,6 @@ import { InvalidArgumentError, Option } from 'commander';
 import { describeUnknownRule } from '../../compose/lint/unknown-rule';
 import { isLintRule, type LintRule } from '../../compose/rules';
 
-export interface IgnoreOptions {
-  readonly ignore?: readonly LintRule[];
-}
-
 function parseRuleIds(value: string, previous: readonly LintRule[] = []): readonly LintRule[] {
   const ids = value.split(/[\s,]+/).filter((id) => id !== '');
   const unknownId = ids.find((id) => !isLintRule(id));

@@ -1,11 +1,11 @@
 import { Failure, type FailureAction, formatFailure } from '../../core/model/failure';
-import { UntestedVersion } from '../../core/model/images/official-images';
+import { UntestedVersion } from '../../core/model/images/untested-version';
 import { maskSecrets } from '../../core/model/mask';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { Translate } from '../../core/model/text';
 import type { UserAction } from '../../core/model/user-actions';
-import { StrategyNeeded } from '../../diagnosis/repair/plans/strategy';
-import { PASSWORD_SOURCES } from '../topologies/arguments/password';
+import { StrategyNeeded } from '../../diagnosis/repair-plans/strategy';
+import { PASSWORD_SOURCES } from './arguments/password';
 import { UsageError } from './arguments/usage-error';
 import { optionsToRepeat } from './options';
 

@@ -2,18 +2,14 @@ import { homedir, hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { version } from '../../../package.json';
 import type { Application, ClosableApplication } from '../../core/application';
-import {
-  builtInFolder,
-  removeBuiltInEngine,
-  startBuiltInEngine,
-} from '../../core/docker/connection/built-in-engine';
+import { builtInFolder, removeBuiltInEngine, startBuiltInEngine } from '../../core/docker/built-in-engine';
+import { DEFAULT_CONTAINER_SETTINGS } from '../../core/docker/containers/containers';
 import {
   BUILT_IN_SETTING,
   type EngineEndpoint,
   existingSockets,
   resolveEndpoint,
-} from '../../core/docker/connection/endpoint';
-import { DEFAULT_CONTAINER_SETTINGS } from '../../core/docker/containers/containers';
+} from '../../core/docker/endpoint';
 import { withLogFile } from '../../core/log-file';
 import type { Log } from '../../core/model/log';
 import { createEngineApplication, createMonitor } from '../../features';

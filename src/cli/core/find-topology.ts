@@ -4,6 +4,7 @@ import type { Application } from '../../core/application';
 import { isUrl } from '../../core/model/addresses/server-url';
 import { assertActionPossible, warningOf } from '../../core/model/conditions';
 import { Failure, isFailure, warnOnError } from '../../core/model/failure';
+import { findNodesByName } from '../../core/model/node-names';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { readOnlyFailure } from '../../core/model/sources';
@@ -19,11 +20,12 @@ import {
 } from '../../topologies/find-topologies';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
-import { runOnServersAtUrl } from '../diagnosis/addresses';
-import { podQueryOf, withKubernetesOptions, withPodTopologies } from '../diagnosis/kubernetes';
-import { ambiguousNodeError } from '../topologies/arguments/wrong-nodes';
+import { runOnServersAtUrl } from './addresses';
 import { failureLines } from './advice';
+import { exampleArgsOf, isOperand, parseCommandLineParts } from './arguments/typed-line';
+import { UsageError } from './arguments/usage-error';
 import { type CliInvocation, type CommandTraits, runCliCommand } from './invocation';
+import { podQueryOf, withKubernetesOptions, withPodTopologies } from './kubernetes';
 import { isReadingCommand } from './options';
 import { STATUS_SYMBOLS } from './output';
 
@@ -216,3 +218,25 @@ export const topologyCommandHandler =
       (invocation, topology) => work(invocation, topology, options),
       traits,
     );
+
+/**
+ * The error for a node's name that several topologies have.
+ * @param topologyPosition whether the example names the topology before the node, or in its place
+ */
+export function ambiguousNodeError(
+  { what, next, owners }: NodeInsteadOfTopology,
+  command: Command,
+  topologyPosition: 'before' | 'instead',
+): UsageError {
+  const parts = parseCommandLineParts(command);
+  const otherOperands = parts.filter(isOperand).slice(1);
+  const bestMatch =
+    owners.find(({ topology }) =>
+      otherOperands.every(({ value = '' }) => findNodesByName(topology.nodes, value).length > 0),
+    ) ?? owners[0];
+  const rest = topologyPosition === 'before' ? parts : parts.toSpliced(parts.findIndex(isOperand), 1);
+  return new UsageError(what, {
+    choices: next,
+    example: exampleArgsOf(command, [{ value: bestMatch.name }, ...rest]),
+  });
+}

@@ -15,7 +15,7 @@ import { TOOLS } from '../../api/tools';
 import type { Application } from '../../core/application';
 import { abridge, errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
-import { findSession } from '../../core/monitor/lookup';
+import { findSession } from '../../core/sessions/lookup';
 import type { Confirmation } from '../../topologies/proposal';
 import { failureMessage, translateForCli } from './advice';
 import { runCliCommand } from './invocation';

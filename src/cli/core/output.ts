@@ -1,11 +1,11 @@
 import { alignColumns } from '../../core/document';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { type Log, maskedLog } from '../../core/model/log';
-import { maskRepeatedArguments } from '../../core/model/mask';
 import { stripControlChars } from '../../core/model/quoting';
 import type { HealthLevel } from '../../core/model/snapshot';
 import { render, type Text } from '../../core/model/text';
 import { failureLines, translateForCli } from './advice';
+import { maskArgumentSecrets } from './without-secrets';
 import { wrapNote } from './wrap-lines';
 
 interface OutputOptions {
@@ -197,10 +197,6 @@ export const formatTable = (head: readonly string[], rows: readonly (readonly st
   alignColumns([head.map((name) => name.toUpperCase()), ...rows]);
 
 export const renderForCli = (message: Text): string => render(message, translateForCli);
-
-/** Errors repeat arguments, and end up in the logs of CI jobs. */
-export const maskArgumentSecrets = (message: string): string =>
-  maskRepeatedArguments(message, process.argv.slice(2));
 
 function plainFailure(error: unknown) {
   if (!(error instanceof Failure)) return { what: maskArgumentSecrets(errorMessage(error)) };

@@ -18,7 +18,6 @@ import { describeFindingGroup, groupSimilarFindings, withoutSymptoms } from '../
 import type { HealthLevel, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
-import { mergeMessagesByNodes } from '../../diagnosis/repair/plans/joined-by-nodes';
 import {
   type FindingPlan,
   guessedEdits,
@@ -27,6 +26,7 @@ import {
   type RepairRequest,
 } from '../../diagnosis/repair/preview-repairs';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
+import { mergeMessagesByNodes } from '../../diagnosis/repair-plans/joined-by-nodes';
 import { stepLines } from '../../topologies/failover/failover-plan';
 import { hasSucceeded, type RepairFileOutcome } from '../compose/file-outcome';
 import { patchLines, startWarningLines } from '../compose/next-start-lines';

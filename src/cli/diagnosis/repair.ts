@@ -5,7 +5,6 @@ import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { text } from '../../core/model/text';
-import { checksFromDiagnosis } from '../../diagnosis/addresses/watch-address';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
 import { describeGaps } from '../../diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
@@ -16,11 +15,13 @@ import {
   type RepairPreview,
 } from '../../diagnosis/repair/preview-repairs';
 import { type RepairOutcome, repairTopology } from '../../diagnosis/repair/repair';
+import { checksFromDiagnosis } from '../../diagnosis/watch/watch-address';
 import { stepLines } from '../../topologies/failover/failover-plan';
 import { applyRepairToFiles, hasSucceeded } from '../compose/file-outcome';
-import { type IgnoreOptions, ignoreOption } from '../compose/rule-option';
+import { ignoreOption } from '../compose/rule-option';
 import { STOP_SERVERS_OPTION } from '../compose/stop-option';
 import { failureLines, translateForCli } from '../core/advice';
+import type { IgnoreOptions } from '../core/arguments/ignore-options';
 import { runCliCommandOnTopology, topologyCommandHandler, withUrlOptions } from '../core/find-topology';
 import { type CliInvocation, isConfirmedByYes } from '../core/invocation';
 import {

@@ -1,6 +1,6 @@
 import { describeStartCaveat } from '../../compose/describe-start';
-import type { ActivityEntry } from '../../core/activity/entry';
 import { formatTimestamp } from '../../core/document';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import { discoveredCapabilities } from '../../core/model/capabilities';
 import { hidesFindings } from '../../core/model/exercise-steps';
 import { describeNode, describeNodeInRow } from '../../core/model/health/describe';
@@ -13,7 +13,7 @@ import {
   type ClientOrigin,
 } from '../../core/model/observed/client-access';
 import type { NextStart } from '../../core/model/observed/next-start';
-import type { FailoverCondition } from '../../core/model/rules/rule';
+import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, sourceCan } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
@@ -28,14 +28,14 @@ import {
   findLocationToWarnAbout,
 } from '../../diagnosis/client-access/client-access';
 import type { Diagnosis } from '../../diagnosis/findings/diagnose';
-import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';
+import { findingsToRepair } from '../../diagnosis/repair-plans/rounds';
 import { describeNextStart, startWarningLines } from '../compose/next-start-lines';
 import { nextCommandLines, topologyArgs } from '../core/advice';
+import { PASSWORD_SOURCES } from '../core/arguments/password';
 import { formatCommandArgs } from '../core/arguments/usage-error';
 import { exampleSentence } from '../core/options';
 import { formatTable, renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { appendSentenceColumn, outputWidth, sentenceLines } from '../core/wrap-lines';
-import { PASSWORD_SOURCES } from '../topologies/arguments/password';
 import { failoverConditionLines, healthHeadline, outlookLines } from '../topologies/failover-lines';
 import { findingParagraphs } from './finding-lines';
 

@@ -8,7 +8,7 @@ import type { Log } from '../../core/model/log';
 import { quoteShellArg } from '../../core/model/quoting';
 import { type Text, text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
-import { environmentWith } from '../topologies/run/stale-variables';
+import { environmentWith } from '../user-program/stale-variables';
 
 type Variables = Readonly<Record<string, string>>;
 

@@ -17,9 +17,10 @@ import {
   programVerdict,
   wasObserved,
 } from '../../drills/programs/program-impact';
+import { adviceLines } from '../core/client-report';
 import { renderForCli } from '../core/output';
+import { programLabel } from '../core/plain-drill';
 import { isRandomName } from '../topologies/arguments/spec-options';
-import { adviceLines, programLabel } from './client-report';
 import { junitXml } from './junit';
 
 export interface DrillLimits {

@@ -8,18 +8,19 @@ import {
   earlyDemotionRemark,
   isAboutPrograms,
 } from '../../drills/drill/drill-result';
-import { describeRequests, programsHeadline } from '../../drills/drill/with-programs/program-figures';
+import { programsHeadline } from '../../drills/drill/with-programs/program-figures';
+import { describeRequests } from '../../drills/drill/with-programs/program-run';
 import { faultTextsOf } from '../../drills/faults/faults';
 import { hasTroubledProgram, programSummary } from '../../drills/programs/program-impact';
-import { renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { wrapText } from '../core/wrap-lines';
 import {
   adviceParagraphs,
   briefAdviceLines,
   programEvidenceLines,
-  programLabel,
   verdictLines,
-} from './client-report';
+} from '../core/client-report';
+import { renderForCli, STATUS_SYMBOLS } from '../core/output';
+import { programLabel } from '../core/plain-drill';
+import { wrapText } from '../core/wrap-lines';
 import { type DrillExpectation, scriptEffectLines } from './drill-expectations';
 
 const expectationLines = ({ what, failure, subject = what, passed = what }: DrillExpectation): string[] =>

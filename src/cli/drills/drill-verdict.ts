@@ -9,11 +9,12 @@ import { programsDocument } from '../../drills/drill/drill-reports';
 import type { DrillTimes } from '../../drills/drill/with-programs/drill-programs';
 import { DEFAULT_HOLD_DURATION_MS, holdMsAfterWatching } from '../../drills/faults/fault-options';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
+import { adviceLines } from '../core/client-report';
 import { writeTextFile } from '../core/files';
 import type { CliInvocation } from '../core/invocation';
 import { renderForCli } from '../core/output';
+import { plainDrill, plainPrograms } from '../core/plain-drill';
 import { isRandomName } from '../topologies/arguments/spec-options';
-import { adviceLines, plainDrill, plainPrograms } from './client-report';
 import {
   type DrillExpectation,
   drillExpectationsOf,

@@ -5,14 +5,14 @@ import { formatExactDuration } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { proposeDrill } from '../../drills/drill/drill';
 import { DEFAULT_SCRIPT_TIMEOUT_MS, type Runbook, scriptCommand } from '../../drills/drill/runbook';
-import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-options';
+import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-names';
 import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
 import { certificateFolder } from '../core/application';
 import type { CliInvocation } from '../core/invocation';
 import { addChangingCommand, allowNodeAsFirstArgument, withChoices } from '../core/options';
 import { showPlans } from '../core/plans';
 import { onNodes } from '../topologies/arguments/node-arguments';
-import { startInBackground } from '../topologies/run/run-program';
+import { startInBackground } from '../user-program/run-program';
 import { drillOperationContext, faultDurationMsOf, reportDrillVerdict } from './drill-verdict';
 import { parseFaultDuration, type VerdictOptions, withVerdictOptions } from './verdict-options';
 

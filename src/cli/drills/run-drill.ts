@@ -1,21 +1,17 @@
 import { text } from '../../core/model/text';
+import { drillProgram, type ProgramToDrill, withWorkingProgram } from '../../drills/drill/drill-program';
 import { drillFailover } from '../../drills/drill/failover-drill';
 import { connectionHint } from '../../drills/drill/with-programs/connection-hint';
-import {
-  drillProgram,
-  type ProgramToDrill,
-  withWorkingProgram,
-} from '../../drills/drill/with-programs/drill-program';
 import { SPRING_BOOT } from '../../drills/programs/advice/spring-boot-advice';
 import { commandLabel } from '../../drills/programs/child-program';
 import type { ForwardedAccess } from '../../drills/programs/forward-nodes';
 import type { OpenEndpoint } from '../../drills/programs/master-endpoint';
 import { openTopology } from '../../topologies/find-topologies';
-import type { TemporaryTopology } from '../../topologies/temporary/temporary-topology';
+import type { TemporaryTopology } from '../../topologies/runs/temporary-topology';
 import type { CliInvocation } from '../core/invocation';
 import type { RequestFlags } from '../topologies/arguments/request-options';
-import { type ProgramOutputOptions, startInBackground } from '../topologies/run/run-program';
-import { type SpringOptions, withSpringVariables } from '../topologies/run/spring-variables';
+import { type ProgramOutputOptions, startInBackground } from '../user-program/run-program';
+import { type SpringOptions, withSpringVariables } from '../user-program/spring-variables';
 import { composeHint } from './compose-hint';
 import { programRunExpectations } from './drill-expectations';
 import {

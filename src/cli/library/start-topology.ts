@@ -7,7 +7,8 @@ import type { TopologyAction } from '../../core/model/conditions';
 import { natMapOf } from '../../core/model/connection-info';
 import { Failure, NOTHING_CHANGED, requireExisting } from '../../core/model/failure';
 import { isPaused } from '../../core/model/node-presence';
-import { NEVER_ABORTED, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
@@ -31,33 +32,26 @@ import { changeRequest, toPlainApplyResult } from '../../topologies/apply/reques
 import { deleteBackups } from '../../topologies/backup/backup';
 import { seedOf } from '../../topologies/backup/seed';
 import { assertNewTopologiesReachable } from '../../topologies/connection-code/program-access';
-import { waitUntilReady } from '../../topologies/create/bring-up';
-import {
-  creationWarnings,
-  swarmWarnings,
-  withChosenPassword,
-} from '../../topologies/create/propose-creation';
 import { portNeeds } from '../../topologies/create/wanted-ports';
 import { proposeFailover } from '../../topologies/failover/failover';
 import { openTopology } from '../../topologies/find-topologies';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
+import type { NodeActionName } from '../../topologies/node-actions/node-actions';
+import { proposeNodeAction } from '../../topologies/node-actions/propose-node-action';
 import { DEFAULT_LOG_LINES, logLines, readNodeLogs } from '../../topologies/nodes/node-logs';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
+import { reuseOrCreate } from '../../topologies/runs/reusable-topology';
+import { createTemporaryTopology, type TemporaryTopology } from '../../topologies/runs/temporary-topology';
 import { proposeReshard } from '../../topologies/slots/migration';
-import type { NodeActionName } from '../../topologies/start-stop/node-actions';
-import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
-import { reuseOrCreate } from '../../topologies/temporary/reusable-topology';
-import {
-  createTemporaryTopology,
-  type TemporaryTopology,
-} from '../../topologies/temporary/temporary-topology';
 import { normalizeFields } from '../../topologies/topology-file/topology-fields';
+import { waitUntilReady } from '../../topologies/up/bring-up';
+import { creationWarnings, swarmWarnings, withChosenPassword } from '../../topologies/up/propose-creation';
 import { failureMessage, translateForCli } from '../core/advice';
 import { createApplication } from '../core/application';
 import { createDebugLog } from '../core/debug-log';
 import { renderForCli } from '../core/output';
+import { plainDrill } from '../core/plain-drill';
 import { loadAcceptedFindings } from '../diagnosis/accepted-findings';
-import { plainDrill } from '../drills/client-report';
 import { CLUSTER_CHECK_TITLE, plainClusterCheck } from '../drills/plain-cluster-check';
 import type {
   ChangeOptions,

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { plainTopology } from '../../api/core/plain-topology';
 import { Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/operation-context';
 import { quoteShellArg } from '../../core/model/quoting';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
@@ -17,7 +17,7 @@ import {
 } from '../../topologies/apply/requested-changes';
 import { AVOID_MEMORY_LOSS } from '../../topologies/apply/settings';
 import { type ApplyRequest, specOfClone, withChangedFields } from '../../topologies/apply/wanted-spec';
-import { proposeClone } from '../../topologies/backup/propose-clone';
+import { proposeClone } from '../../topologies/clone/propose-clone';
 import { assertFreePorts, type PortNeeds, portNeeds } from '../../topologies/create/wanted-ports';
 import { currentSpecOf } from '../../topologies/export/current-spec';
 import { queryTopology } from '../../topologies/find-topologies';
@@ -25,12 +25,13 @@ import { loadTopologyFile } from '../../topologies/topology-file/load-topology-f
 import { normalizeFields } from '../../topologies/topology-file/topology-fields';
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
 import { translateForCli } from '../core/advice';
+import { programImpactLines } from '../core/client-report';
 import { openTopologyForCommand } from '../core/find-topology';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
 import { ACCEPT_LOSS_OPTION, addCommandWithExample, DRY_RUN_OPTION, parseWholeNumber } from '../core/options';
 import { renderForCli } from '../core/output';
+import { plainPrograms } from '../core/plain-drill';
 import { nothingChangedLine, plainPlan, questionLines, showPlans } from '../core/plans';
-import { plainPrograms, programImpactLines } from '../drills/client-report';
 import {
   adaptFieldsToShape,
   collectSetOption,

@@ -11,13 +11,13 @@ import { exportBackup } from '../../topologies/backup/export-backup';
 import { isOneShardBackup } from '../../topologies/backup/one-shard';
 import type { KeySelection } from '../../topologies/backup/partial-restore/choose-keys';
 import { proposeKeyRestore } from '../../topologies/backup/partial-restore/propose-key-restore';
+import type { Proposal } from '../../topologies/proposal';
 import {
   proposeImport,
   proposeRestore,
   proposeRestoreAsNew,
   selectBackup,
-} from '../../topologies/backup/propose-restore';
-import type { Proposal } from '../../topologies/proposal';
+} from '../../topologies/up/propose-restore';
 import { nextCommandLines } from '../core/advice';
 import { openTopologyForCommand, runCliCommandOnTopology } from '../core/find-topology';
 import { type CliInvocation, isConfirmedByYes, READ_ONLY_TRAITS, runCliCommand } from '../core/invocation';

@@ -11,9 +11,9 @@ import { certificateFolder } from '../core/application';
 import { topologyCommandHandler } from '../core/find-topology';
 import { type CliInvocation, READ_ONLY_TRAITS } from '../core/invocation';
 import { addReadingCommand } from '../core/options';
-import { ENV_FORMATS, type EnvFormat, envLines, unsetLines } from './run/env-formats';
-import { SPRING_OPTION, type SpringOptions, withSpringVariables } from './run/spring-variables';
-import { staleVariables } from './run/stale-variables';
+import { ENV_FORMATS, type EnvFormat, envLines, unsetLines } from '../user-program/env-formats';
+import { SPRING_OPTION, type SpringOptions, withSpringVariables } from '../user-program/spring-variables';
+import { staleVariables } from '../user-program/stale-variables';
 
 interface EnvOptions extends SpringOptions {
   readonly format: EnvFormat;

@@ -16,9 +16,9 @@ import {
   type KeyDifference,
 } from '../../topologies/backup/diff/find-differences';
 import { isOneShardBackup, oneShardRemarks } from '../../topologies/backup/one-shard';
-import { selectBackup } from '../../topologies/backup/propose-restore';
 import { printableBytes } from '../../topologies/compare-data/printable-bytes';
 import type { ValuePreview } from '../../topologies/compare-data/value-previews';
+import { selectBackup } from '../../topologies/up/propose-restore';
 import { nextCommandLines } from '../core/advice';
 import { runCliCommandOnTopology } from '../core/find-topology';
 import type { CliInvocation } from '../core/invocation';

@@ -1,4 +1,4 @@
-import type { FailoverCondition } from '../../core/model/rules/rule';
+import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { Health } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import {

@@ -10,14 +10,14 @@ import { describeFailoverOutcome, proposeFailover } from '../../topologies/failo
 import { patchHint, startWarningLines } from '../compose/next-start-lines';
 import { translateForCli } from '../core/advice';
 import { listMastersSentence, UsageError } from '../core/arguments/usage-error';
-import type { CliInvocation } from '../core/invocation';
-import { ACCEPT_LOSS_OPTION, addChangingCommand, allowNodeAsFirstArgument } from '../core/options';
-import { showPlans, withForeseenLoss } from '../core/plans';
 import {
   type ClientReportOptions,
   createClientReporter,
   withClientReportOptions,
-} from '../drills/client-report';
+} from '../core/client-report';
+import type { CliInvocation } from '../core/invocation';
+import { ACCEPT_LOSS_OPTION, addChangingCommand, allowNodeAsFirstArgument } from '../core/options';
+import { showPlans, withForeseenLoss } from '../core/plans';
 import { onNodes } from './arguments/node-arguments';
 
 export function addCommands(program: Command): void {

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { plainTopology } from '../../api/core/plain-topology';
-import { BUILT_IN_SETTING } from '../../core/docker/connection/endpoint';
+import { BUILT_IN_SETTING } from '../../core/docker/endpoint';
 import {
   clientEnvironmentOf,
   NAT_MAP_VARIABLE,
@@ -8,23 +8,23 @@ import {
 } from '../../core/model/client-environment';
 import { allAddressMappings } from '../../core/model/connection-info';
 import { Failure, rethrowWithChanges } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/operation-context';
 import { quoteShellArg } from '../../core/model/quoting';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
 import { reachesContainers } from '../../core/monitor/reachability';
 import { describeFileDifferences } from '../../topologies/apply/requested-changes';
 import { NotConnectableFailure, prepareProgramAccess } from '../../topologies/connection-code/program-access';
-import { creationWarnings, proposeTopologyRemoval } from '../../topologies/create/propose-creation';
-import { proposeUp } from '../../topologies/create/propose-up';
 import { waitForPorts } from '../../topologies/create/published-ports';
 import { searchWarning } from '../../topologies/create/search-warning';
 import { readTopology } from '../../topologies/find-topologies';
+import { proposeNodeAction } from '../../topologies/node-actions/propose-node-action';
 import type { Proposal } from '../../topologies/proposal';
-import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
 import { loadTopologyFile } from '../../topologies/topology-file/load-topology-file';
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
+import { creationWarnings, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
+import { proposeUp } from '../../topologies/up/propose-up';
 import { failureLines } from '../core/advice';
 import { certificateFolder, removeEngine } from '../core/application';
 import { assertNoUrl, openTopologyForCommand, resolveTopology } from '../core/find-topology';

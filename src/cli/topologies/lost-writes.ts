@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { plainLoss } from '../../api/core/plain-loss';
-import type { ActivityEntry } from '../../core/activity/entry';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import { formatCount } from '../../core/model/format';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';

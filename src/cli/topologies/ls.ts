@@ -6,13 +6,13 @@ import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { diagnoseAllTopologies } from '../../diagnosis/findings/survey';
 import { unfinishedDiscoveryWarning } from '../../topologies/find-topologies';
-import { temporaryLabel } from '../../topologies/temporary/temporary';
+import { temporaryLabel } from '../../topologies/runs/temporary';
 import { translateForCli } from '../core/advice';
 import { type CliInvocation, READ_ONLY_TRAITS, runCliCommand } from '../core/invocation';
+import { podQueryOf, withKubernetesOptions, withPodTopologies } from '../core/kubernetes';
 import { exampleHelpText } from '../core/options';
 import { formatTable, renderForCli } from '../core/output';
 import { appendSentenceColumn } from '../core/wrap-lines';
-import { podQueryOf, withKubernetesOptions, withPodTopologies } from '../diagnosis/kubernetes';
 import { healthHeadline } from './failover-lines';
 
 export function addCommands(program: Command): void {

@@ -11,11 +11,11 @@ import type { NamedMigrationRequest } from '../../topologies/slots/plans/plan-mi
 import { translateForCli } from '../core/advice';
 import { exampleArgsOf } from '../core/arguments/typed-line';
 import { listMastersSentence, UsageError } from '../core/arguments/usage-error';
+import { createClientReporter, withClientReportOptions } from '../core/client-report';
 import { EXIT_OK, exitCodeAfter } from '../core/exit-codes';
 import { runCliCommandOnTopology } from '../core/find-topology';
 import { ACCEPT_LOSS_OPTION, addChangingCommand, collectRepeated, parseWholeNumber } from '../core/options';
 import { showPlans, withForeseenLoss } from '../core/plans';
-import { createClientReporter, withClientReportOptions } from '../drills/client-report';
 import { checkMasterOptions } from './arguments/wrong-nodes';
 
 interface ReshardOptions {

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { assertActionPossible } from '../../core/model/conditions';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { waitUntilReady } from '../../topologies/create/bring-up';
 import { readTopology } from '../../topologies/find-topologies';
-import type { NodeActionName } from '../../topologies/start-stop/node-actions';
-import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
+import type { NodeActionName } from '../../topologies/node-actions/node-actions';
+import { proposeNodeAction } from '../../topologies/node-actions/propose-node-action';
+import { waitUntilReady } from '../../topologies/up/bring-up';
 import type { CliInvocation } from '../core/invocation';
 import { ACCEPT_LOSS_OPTION, addChangingCommand, allowNodeAsFirstArgument } from '../core/options';
 import { renderForCli } from '../core/output';

@@ -1,18 +1,14 @@
 /** Two nodes that want the same port or address, as happens when a service is copied. */
-import { isInSubnet } from '../../core/model/addresses/addresses';
+import { isInSubnet } from '../../core/model/addresses/subnets';
 import { text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
 import type { SourceSpan } from '../../core/startup/traced';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { hasUnknownPart } from '../read/interpolate';
 import { effectiveSetting } from '../read/service-start';
 import { yamlNodeAt } from '../read/yaml-tree';
 import { type ComposeMember, isServer, networksIn, serviceNameOf } from '../setup';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember } from './check-context';
 import { isOnHost, listeningPortsOf, networkOwner } from './reach';
 
 interface AddressClaim {

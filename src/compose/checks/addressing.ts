@@ -1,10 +1,6 @@
 /** Chooses addresses that still lead to a server after the next start. */
-import {
-  isInSubnet,
-  isIpAddress,
-  lastEighthOfSubnet,
-  subnetAddresses,
-} from '../../core/model/addresses/addresses';
+import { isIpAddress } from '../../core/model/addresses/addresses';
+import { isInSubnet, lastEighthOfSubnet, subnetAddresses } from '../../core/model/addresses/subnets';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';

@@ -3,19 +3,15 @@
  * address and the published ports there, so such a value is corrected, but never removed.
  */
 
-import { isInSubnet, isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
+import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
+import { isInSubnet } from '../../core/model/addresses/subnets';
 import { type Text, text } from '../../core/model/text';
 import { onlyItem } from '../../core/model/util/collections';
 import { changeSetting, type ServiceChange } from '../change';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { type EffectiveSetting, effectiveSetting } from '../read/service-start';
 import { type ComposeMember, networksIn, type ServerMember, settingText } from '../setup';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-  valueDefinitionOf,
-} from './check-context';
+import { type CheckContext, checkEachMember, valueDefinitionOf } from './check-context';
 import { configuredLinksIn } from './links';
 import {
   busPortOf,

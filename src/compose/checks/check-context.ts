@@ -10,9 +10,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { authoritativeMaster, keyCountOf, masterOf } from '../../core/model/topology';
 import { type SourceSpan, spansOf, type Word } from '../../core/startup/traced';
-import type { ComposeSecret, ServiceChange } from '../change';
+import type { ComposeSecret } from '../change';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import type { EffectiveSetting } from '../read/service-start';
-import type { LintRule } from '../rules';
 import { keepsData } from '../saved-data';
 import { type ComposeMember, type ComposeSetup, isServer, type ServerMember } from '../setup';
 
@@ -86,40 +86,6 @@ export interface ServerRunFacts {
   readonly isFirstRun: boolean;
   /** The name of the server's parent process; undefined if it has none, or if that is unknown. */
   readonly parentProcess: string | undefined;
-}
-
-/**
- * Something that would go wrong at the next start, as the check of one member finds it. A `Problem` adds the member.
- */
-export interface ProblemDetails {
-  readonly rule: LintRule;
-  /** The subject of the problem, if a service can have several problems of this rule: a setting, a port or a path. */
-  readonly setting?: string | undefined;
-  /** Set if the project may work all the same, on some machines or if it is started in another way. */
-  readonly isUncertain?: boolean;
-  /** Describes the problem for a list of service names, so that one sentence covers all services that have it. */
-  readonly what: (names: string) => Text;
-  readonly losesData?: boolean;
-  /** Set if `up` would fail or never end. Like a loss of data, no patch may bring that about. */
-  readonly blocksStart?: boolean;
-  /** The text that causes the problem; by default, the service's definition. */
-  readonly span?: SourceSpan | undefined;
-  /** The changes that fix the problem. All of them, or none, must be made. */
-  readonly changes?: readonly ServiceChange[];
-  /** The cost of those changes besides what their rule says. `lint` replaces it with the whole cost. */
-  readonly risk?: Text | undefined;
-  /** Advice for the user, if there are no changes. */
-  readonly advice?: Text | undefined;
-  /** The findings that the problem causes, by their rules or repairs. */
-  readonly causes?: readonly (RuleId | RepairKind)[];
-  /** Set if the files are only known to be wrong because the running server differs. */
-  readonly isRuntimeDifference?: boolean;
-}
-
-/** A problem's details, and the member that has the problem. */
-export interface ComposeProblem extends ProblemDetails {
-  readonly member: ComposeMember;
-  readonly changes: readonly ServiceChange[];
 }
 
 type MemberCheckResult = ProblemDetails | undefined | readonly (ProblemDetails | undefined)[];

@@ -5,6 +5,8 @@ import { keyCountOf, observedRole } from '../../core/model/topology';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { mergeByService, UNCHECKED_WITHOUT_COMPOSE } from '../describe-start';
 import { isProblemIgnored } from '../ignored';
+import { seemsToRunRedis } from '../is-redis';
+import type { ComposeProblem } from '../problem';
 import { isPathPersistent, serviceMountAt } from '../read/container-files';
 import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { LINT_RULE_INFO } from '../rules';
@@ -14,7 +16,6 @@ import { findAddressConflicts } from './address-conflicts';
 import { announcementProblems } from './announcements';
 import {
   CheckContext,
-  type ComposeProblem,
   checkEachMember,
   type LiveState,
   problemKey,
@@ -23,7 +24,7 @@ import {
 import { clusterOutlook } from './cluster';
 import { definitionProblems } from './definitions';
 import { exposedServers, exposureProblems } from './exposure';
-import { findTopologyGroups, seemsToRunRedis } from './groups';
+import { findTopologyGroups } from './groups';
 import { hostAliasProblems } from './host-alias';
 import { invalidSettingProblems } from './invalid-settings';
 import { invisibleCharacterProblems, isGarbled } from './invisible-characters';

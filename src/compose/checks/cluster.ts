@@ -7,20 +7,20 @@ import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { groupBy } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';
-import { ALLOW_PLAIN_BUS, BUS_PROTECTION_DIRECTIVE, protectsBus } from '../../topologies/create/cluster-bus';
+import {
+  ALLOW_PLAIN_BUS,
+  BUS_PROTECTION_DIRECTIVE,
+  protectsBus,
+} from '../../topologies/server-config/cluster-bus';
 import { changeSetting } from '../change';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { bindSourceOf, serviceMountAt } from '../read/container-files';
 import { effectiveSetting } from '../read/service-start';
 import { clusterConfigPath, dataFolder, isMasterWithKeys, keepsData, remembersCluster } from '../saved-data';
 import { joinServiceNames, type ServerMember, serviceNameOf, settingText } from '../setup';
 import { addressChooserOf } from './addressing';
 import { announcementProblems, isClusterFormed } from './announcements';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember } from './check-context';
 import { checkClusterCreation } from './creators';
 import { busPortOf, isOnHost, networkOwner, resolveAddress, sharedNetworks, shareNoNetwork } from './reach';
 import { sharedClusterConfigProblem } from './shared-files';

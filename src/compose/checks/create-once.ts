@@ -7,12 +7,13 @@ import type { Word } from '../../core/startup/traced';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import { rewriteChange, type ServiceChange } from '../change';
 import { quoteForShell } from '../edit/edit-candidates';
-import { emptySpanAfter } from '../edit/text-edit';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
+import { emptySpanAfter } from '../read/text-edit';
 import { toPlainYaml, yamlNodeAt } from '../read/yaml-tree';
 import { type ComposeSetup, isScaled, joinServiceNames, serviceNameOf } from '../setup';
 import { addressChooserOf } from './addressing';
-import { asProblems, type CheckContext, type ComposeProblem, type ProblemDetails } from './check-context';
+import { asProblems, type CheckContext } from './check-context';
 import {
   type ClusterCreator,
   createCommandSpan,

@@ -6,6 +6,8 @@ import type { ProgramLaunch } from '../../core/startup/read-start';
 import { spanOf, spansOf, type Word } from '../../core/startup/traced';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import type { ServiceChange } from '../change';
+import { seemsToRunRedis } from '../is-redis';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { hasUnknownPart } from '../read/interpolate';
 import {
   type ComposeMember,
@@ -16,13 +18,7 @@ import {
   settingText,
 } from '../setup';
 import { addressChooserOf } from './addressing';
-import {
-  asProblems,
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-} from './check-context';
+import { asProblems, type CheckContext, checkEachMember } from './check-context';
 import {
   type ClusterCreator,
   clusterReplicasOption,
@@ -38,7 +34,7 @@ import {
   RETRY_RESTART_POLICY,
   secondStartProblem,
 } from './create-once';
-import { isClusterNode, isSetupHelper, seemsToRunRedis } from './groups';
+import { isClusterNode, isSetupHelper } from './groups';
 import { busPortOf, findServiceByHost, isDecidedByFiles, mainPortOf, resolveAddress } from './reach';
 import { whyUnknown } from './unset-variables';
 

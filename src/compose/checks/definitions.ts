@@ -7,17 +7,13 @@ import { keyCountOf } from '../../core/model/topology';
 import { type SourceSpan, spanOf } from '../../core/startup/traced';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import { changeSetting } from '../change';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import type { ComposeService } from '../read/model';
 import { directivesNamed, effectiveSetting, settingName } from '../read/service-start';
 import { dataFolder, keepsData, keepsFile } from '../saved-data';
 import { findMember, isScaled, type ServerMember, serviceNameOf, settingText } from '../setup';
 import { addressChooserOf } from './addressing';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember } from './check-context';
 import { configuredLinksIn } from './links';
 import { describeUnwritableFile, mayBeDeniedWrite } from './permissions';
 import { resolveAddress, sharedNetworks } from './reach';

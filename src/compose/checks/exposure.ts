@@ -3,16 +3,11 @@
 import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
 import { changeSetting, type ServiceChange } from '../change';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import type { ServicePort } from '../read/model';
 import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { networksIn, type ServerMember, settingText } from '../setup';
-import {
-  accessOf,
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-} from './check-context';
+import { accessOf, type CheckContext, checkEachMember } from './check-context';
 import { configuredLinksIn } from './links';
 import { isOnHost, mappedPorts, networkOwner } from './reach';
 

@@ -2,9 +2,10 @@
 
 import { isBoundLocally, isHostAlias } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
+import type { ComposeProblem } from '../problem';
 import { type ComposeMember, joinServiceNames, type ServerMember } from '../setup';
 import { announcedHost } from './announcements';
-import { type CheckContext, type ComposeProblem, checkEachMember } from './check-context';
+import { type CheckContext, checkEachMember } from './check-context';
 import { configuredLinksIn } from './links';
 import { mappedPorts, networkOwner } from './reach';
 

@@ -7,24 +7,19 @@ import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-v
 import { text } from '../../core/model/text';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import { changeSetting, rewriteChange } from '../change';
-import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '../edit/text-edit';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { mayMount } from '../read/container-files';
 import { hasUnknownPart } from '../read/interpolate';
 import { directivesNamed, effectiveSetting, settingName, type TracedDirective } from '../read/service-start';
+import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '../read/text-edit';
+import { splitDirective } from '../setting-spelling';
 import type { ComposeSetup, ServerMember } from '../setup';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  isAnswering,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember, isAnswering } from './check-context';
 import { isClusterNode } from './groups';
 import { isOnHost, networkOwner } from './reach';
 import {
   invalidSettingProblem,
   newerSettingProblem,
-  splitDirective,
   unknownSettingProblem,
   wrongValuesProblem,
 } from './setting-forms';

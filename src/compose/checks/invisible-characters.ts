@@ -12,16 +12,17 @@ import {
   withoutEmptyMarks,
 } from '../../core/startup/traced';
 import { rewriteChange } from '../change';
-import { applyTextEdits, type TextEdit } from '../edit/text-edit';
+import { seemsToRunRedis } from '../is-redis';
 import { passwordsInSetup } from '../passwords';
+import type { ComposeProblem } from '../problem';
 import { strayCharsInEnvFile } from '../read/env-file';
 import { hasInvisibleChar, nameOfInvisible, type StrayChar } from '../read/invisible';
+import { applyTextEdits, type TextEdit } from '../read/text-edit';
 import { strayCharsInYamlLayout } from '../read/yaml-slips';
 import { type YamlNode, yamlEntriesOf, yamlItemsOf, yamlNodeAt } from '../read/yaml-tree';
 import type { ComposeMember, ComposeSetup } from '../setup';
-import { type CheckContext, type ComposeProblem, EXIT_FINDINGS, isAnswering } from './check-context';
+import { type CheckContext, EXIT_FINDINGS, isAnswering } from './check-context';
 import { strayCharsInCommand } from './command-slips';
-import { seemsToRunRedis } from './groups';
 
 /** The keys of a service in which only names, addresses and numbers stand. */
 const NAME_KEYS = [

@@ -8,6 +8,8 @@ import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { spanOf } from '../../core/startup/traced';
 import { changeSetting, type ServiceChange } from '../change';
+import { seemsToRunRedis } from '../is-redis';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
 import {
   type ComposeMember,
@@ -19,21 +21,9 @@ import {
 } from '../setup';
 import { addressChooserOf } from './addressing';
 import { announcedHost, isWrongMachineAddress, wrongMachineAddressProblem } from './announcements';
-import {
-  asProblems,
-  type CheckContext,
-  type ComposeProblem,
-  EXIT_FINDINGS,
-  type ProblemDetails,
-} from './check-context';
+import { asProblems, type CheckContext, EXIT_FINDINGS } from './check-context';
 import { isOnExternalNetwork } from './exposure';
-import {
-  ignoredReplicaVariable,
-  isClusterNode,
-  isNamedLikeMaster,
-  isSetupHelper,
-  seemsToRunRedis,
-} from './groups';
+import { ignoredReplicaVariable, isClusterNode, isNamedLikeMaster, isSetupHelper } from './groups';
 import { type ConfiguredLink, configuredLinksIn, isLinkIncomplete } from './links';
 import { mayFailOver } from './quorum';
 import {

@@ -4,15 +4,10 @@ import { text } from '../../core/model/text';
 import type { Word } from '../../core/startup/traced';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import { changeSetting } from '../change';
+import type { ComposeProblem } from '../problem';
 import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { type ComposeMember, isServer, type ServerMember, serviceNameOf, settingText } from '../setup';
-import {
-  accessOf,
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  valueDefinitionOf,
-} from './check-context';
+import { accessOf, type CheckContext, checkEachMember, valueDefinitionOf } from './check-context';
 import { createsClusterReplicas } from './create-command';
 import { workingAddresses } from './reach';
 import type { NextStartRoles } from './roles';

@@ -7,11 +7,12 @@ import { containerBaseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
 import type { SourceSpan } from '../../core/startup/traced';
 import { rewriteChange, type ServiceChange } from '../change';
-import { emptySpanAfter } from '../edit/text-edit';
+import type { ProblemDetails } from '../problem';
 import { bindSourceOf, serviceMountAt } from '../read/container-files';
 import type { ServiceMount } from '../read/model';
+import { emptySpanAfter } from '../read/text-edit';
 import { type ComposeMember, isServer, type ServerMember } from '../setup';
-import { type CheckContext, EXIT_FINDINGS, type ProblemDetails } from './check-context';
+import { type CheckContext, EXIT_FINDINGS } from './check-context';
 
 export function notInContainerProblem(
   member: ComposeMember,

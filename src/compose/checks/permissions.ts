@@ -7,15 +7,11 @@ import { isWithinPath } from '../../core/model/observed/evidence';
 import { type Text, text } from '../../core/model/text';
 import { containerBaseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { bindSourceOf, resolveContainerPath, serviceMountAt } from '../read/container-files';
 import { dataFolder } from '../saved-data';
 import { isScaled, type ServerMember, settingText } from '../setup';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember } from './check-context';
 
 export const permissionProblems = (context: CheckContext): ComposeProblem[] =>
   checkEachMember(context.nodes, (member) => [

@@ -6,10 +6,12 @@ import { getOrCreate, memoizeByObject } from '../../core/model/util/collections'
 import { imageNamed } from '../../core/startup/images';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import { changeSetting } from '../change';
+import { seemsToRunRedis } from '../is-redis';
+import type { ComposeProblem } from '../problem';
 import { effectiveSetting } from '../read/service-start';
 import { type ComposeMember, type ComposeSetup, isServer, joinServiceNames, serviceNameOf } from '../setup';
-import type { CheckContext, ComposeProblem } from './check-context';
-import { isNamedLikeReplica, seemsToRunRedis } from './groups';
+import type { CheckContext } from './check-context';
+import { isNamedLikeReplica } from './groups';
 import { type ConfiguredLink, configuredLinksIn } from './links';
 import { isOnHost } from './reach';
 

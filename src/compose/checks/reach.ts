@@ -3,11 +3,11 @@
 import {
   isBoundLocally,
   isHostAlias,
-  isInSubnet,
   isIpAddress,
   isLocalhost,
   isPublicAddress,
 } from '../../core/model/addresses/addresses';
+import { isInSubnet } from '../../core/model/addresses/subnets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { findNodeAt } from '../../core/model/topology';
 import { memoizeByObject } from '../../core/model/util/collections';

@@ -4,10 +4,11 @@ import { type Text, text } from '../../core/model/text';
 import { keyCountOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { mostCommon, onlyItem } from '../../core/model/util/collections';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
 import { dataFolder, keepsData, lacksAof } from '../saved-data';
 import { type ComposeMember, isServer, joinServiceNames, serviceNameOf } from '../setup';
-import { asProblems, type CheckContext, type ComposeProblem, type ProblemDetails } from './check-context';
+import { asProblems, type CheckContext } from './check-context';
 import { linkProblems, masterlessLinkProblem } from './link-problems';
 import { type ConfiguredLink, configuredLinksIn } from './links';
 

@@ -12,30 +12,14 @@ import {
 import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
 import { isSecretName } from '../../core/model/mask';
 import { type Text, text } from '../../core/model/text';
-import { closestWord } from '../../core/model/util/closest-word';
 import { spanOf } from '../../core/startup/traced';
-import { BUS_PROTECTION_DIRECTIVE } from '../../topologies/create/cluster-bus';
+import { BUS_PROTECTION_DIRECTIVE } from '../../topologies/server-config/cluster-bus';
 import type { ServiceChange } from '../change';
+import type { ProblemDetails } from '../problem';
 import { directivesNamed, settingName, type TracedDirective } from '../read/service-start';
+import { closestKnownSetting, splitDirective } from '../setting-spelling';
 import type { ServerMember } from '../setup';
-import { EXIT_FINDINGS, type ProblemDetails } from './check-context';
-
-/** The name of a line's setting in lower case, such as `sentinel monitor`, and the values after it. */
-export function splitDirective({ words }: Pick<TracedDirective, 'words'>): {
-  readonly name: string;
-  readonly values: string[];
-} {
-  const wordValues = words.map(({ value }) => value);
-  const nameLength = wordValues[0]?.toLowerCase() === 'sentinel' ? 2 : 1;
-  return {
-    name: wordValues.slice(0, nameLength).join(' ').toLowerCase(),
-    values: wordValues.slice(nameLength),
-  };
-}
-
-/** The known setting that an unknown name probably stands for. */
-export const closestKnownSetting = (name: string): string | undefined =>
-  KNOWN_SETTINGS.has(name) ? name : closestWord(name, [...KNOWN_SETTINGS.keys()]);
+import { EXIT_FINDINGS } from './check-context';
 
 /** The table begins with Redis 6.2. Older servers have other names, and take any text for some numbers. */
 const isOlderThanTable = ({ baseImage }: ServerMember): boolean => (versionInTag(baseImage)?.major ?? 6) < 6;

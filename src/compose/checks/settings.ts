@@ -8,19 +8,15 @@ import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { planRepair } from '../../diagnosis/repair/plans/plan-repair';
-import { plannedSettings } from '../../diagnosis/repair/plans/planned-settings';
-import { plansIn } from '../../diagnosis/repair/plans/repair-plan';
+import { planRepair } from '../../diagnosis/repair-plans/plan-repair';
+import { plannedSettings } from '../../diagnosis/repair-plans/planned-settings';
+import { plansIn } from '../../diagnosis/repair-plans/repair-plan';
 import { changeSetting } from '../change';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
 import { monitoredMasterNames, type ServerMember, serviceNameOf, settingText } from '../setup';
 import { announcesMachineAddress } from './announcements';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember } from './check-context';
 
 interface ComparedSetting {
   readonly name: string;

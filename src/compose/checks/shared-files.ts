@@ -2,19 +2,14 @@
 
 import { text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { isPathPersistent, resolveContainerPath, serviceMountAt } from '../read/container-files';
 import { hasUnknownPart } from '../read/interpolate';
 import { effectiveSetting } from '../read/service-start';
 import { yamlItemsOf, yamlNodeAt } from '../read/yaml-tree';
 import { clusterConfigPath, dataFolder, isAofConfigured } from '../saved-data';
 import { type ComposeSetup, isScaled, isServer, type ServerMember, settingText } from '../setup';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  EXIT_FINDINGS,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember, EXIT_FINDINGS } from './check-context';
 import { isClusterNode } from './groups';
 
 /** The file from which a server would load its keys; undefined if it saves none. */

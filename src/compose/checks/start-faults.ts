@@ -7,18 +7,13 @@ import { imageNamed } from '../../core/startup/images';
 import { type SourceSpan, spanOf, textOf, type Word } from '../../core/startup/traced';
 import type { StartFault } from '../../core/startup/unknown';
 import { rewriteChange, type ServiceChange } from '../change';
-import { lineBreakOf, lineStart } from '../edit/text-edit';
+import type { ComposeProblem, ProblemDetails } from '../problem';
 import { bindSourceOf, serviceMountAt } from '../read/container-files';
 import type { ComposeMachine } from '../read/model';
+import { lineBreakOf, lineStart } from '../read/text-edit';
 import { toPlainYaml, yamlNodeAt } from '../read/yaml-tree';
 import { type ComposeMember, isServer, type ServerMember } from '../setup';
-import {
-  type CheckContext,
-  type ComposeProblem,
-  checkEachMember,
-  EXIT_FINDINGS,
-  type ProblemDetails,
-} from './check-context';
+import { type CheckContext, checkEachMember, EXIT_FINDINGS } from './check-context';
 import { missingFileProblem, notInContainerProblem, unusedConfigProblem } from './mounted-files';
 import { invalidSettingProblem } from './setting-forms';
 

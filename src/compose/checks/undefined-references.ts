@@ -2,11 +2,12 @@
 
 import { type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
+import type { ComposeProblem } from '../problem';
 import { allServices } from '../read/compare-readings';
 import { hasUnknownPart } from '../read/interpolate';
 import type { ComposeProject } from '../read/model';
 import { yamlNodeAt } from '../read/yaml-tree';
-import { type CheckContext, type ComposeProblem, checkEachMember } from './check-context';
+import { type CheckContext, checkEachMember } from './check-context';
 
 const serviceNamesIn = memoizeByObject(
   (project: ComposeProject) => new Set(allServices(project).map(({ name }) => name)),

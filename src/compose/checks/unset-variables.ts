@@ -4,11 +4,13 @@ import { type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
 import type { Word } from '../../core/startup/traced';
 import type { ServiceChange } from '../change';
+import { seemsToRunRedis } from '../is-redis';
+import type { ComposeProblem } from '../problem';
 import { hasUnknownPart } from '../read/interpolate';
 import { LINT_RULE_INFO } from '../rules';
 import { type ComposeMember, type ComposeSetup, isServer } from '../setup';
-import type { CheckContext, ComposeProblem } from './check-context';
-import { isSetupHelper, seemsToRunRedis } from './groups';
+import type { CheckContext } from './check-context';
+import { isSetupHelper } from './groups';
 import { networkOwner } from './reach';
 
 /** Whether a change would write the placeholder of an unknown value. */

@@ -10,7 +10,7 @@ import {
 } from '../../core/model/observed/evidence';
 import { type Word, wordOf } from '../../core/startup/traced';
 import { isKnownWord } from '../../core/startup/unknown-text';
-import { chooseLogin } from '../../diagnosis/repair/plans/choose-login';
+import { chooseLogin } from '../../diagnosis/repair-plans/choose-login';
 import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { type ServerMember, settingText } from '../setup';
 import { accessOf, type CheckContext } from './check-context';

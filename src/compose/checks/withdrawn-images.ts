@@ -6,8 +6,8 @@
 import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
 import { spansOf, withoutEmptyMarks } from '../../core/startup/traced';
+import type { ComposeProblem } from '../problem';
 import type { ComposeMember } from '../setup';
-import type { ComposeProblem } from './check-context';
 
 /**
  * Matches the withdrawn images. Some of them still have `latest`. Nothing is known of a mirror, a digest, or a tag from

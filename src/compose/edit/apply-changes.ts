@@ -8,6 +8,7 @@ import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ServiceChange } from '../change';
 import { tryRead } from '../read/limits';
 import { directivesNamed } from '../read/service-start';
+import { applyTextEdits, type TextEdit } from '../read/text-edit';
 import {
   type ComposeMember,
   type ComposeSetup,
@@ -18,7 +19,6 @@ import {
 } from '../setup';
 import { type EditCandidate, EditCandidateFinder } from './edit-candidates';
 import { isChangeApplied, serviceKeyOf, sideEffectOf } from './edit-effects';
-import { applyTextEdits, type TextEdit } from './text-edit';
 
 /** The files with some edits. */
 export interface PatchDraft {

@@ -10,9 +10,6 @@ import {
   effectiveSetting,
   type TracedDirective,
 } from '../read/service-start';
-import { toPlainYaml, type YamlList, type YamlMap, type YamlNode, yamlNodeAt } from '../read/yaml-tree';
-import { type ComposeMember, type ComposeSetup, isServer, projectOfService } from '../setup';
-import { imageVariablesFor } from './image-variables';
 import {
   addLines,
   emptySpanAfter,
@@ -25,7 +22,10 @@ import {
   spanOfWords,
   standsAlone,
   type TextEdit,
-} from './text-edit';
+} from '../read/text-edit';
+import { toPlainYaml, type YamlList, type YamlMap, type YamlNode, yamlNodeAt } from '../read/yaml-tree';
+import { type ComposeMember, type ComposeSetup, isServer, projectOfService } from '../setup';
+import { imageVariablesFor } from './image-variables';
 import { addYamlEntries, addYamlItems, removeYamlItems, setYamlValue } from './yaml-edit';
 
 export type EditCandidate = readonly TextEdit[];

@@ -5,7 +5,7 @@ import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { textOf } from '../../core/startup/traced';
 import { revealValue, type ServiceChange } from '../change';
-import { seemsToRunRedis } from '../checks/groups';
+import { seemsToRunRedis } from '../is-redis';
 import { copiesPassword } from '../passwords';
 import { mayMount } from '../read/container-files';
 import { declaredImageOf } from '../read/dockerfile';

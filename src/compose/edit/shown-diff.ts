@@ -5,8 +5,8 @@ import { spansOf, textOf } from '../../core/startup/traced';
 import { createPasswordMask, passwordsInSetup } from '../passwords';
 import { strayCharsInEnvFile } from '../read/env-file';
 import { hasInvisibleChar, visibleTextOf } from '../read/invisible';
+import { applyTextEdits, lineEnd, lineStart } from '../read/text-edit';
 import type { ComposeSetup } from '../setup';
-import { applyTextEdits, lineEnd, lineStart } from './text-edit';
 
 /**
  * A file's part of a unified diff, without passwords.

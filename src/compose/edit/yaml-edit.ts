@@ -1,5 +1,6 @@
 /** Adds to and removes from YAML in the style of what is there, without printing the document anew. */
 import { doubleQuoted } from '../../core/model/quoting';
+import { addLines, indentAt, lineStart, type ReadFile, removeLines, type TextEdit } from '../read/text-edit';
 import {
   type PlainYaml,
   toPlainYaml,
@@ -9,7 +10,6 @@ import {
   type YamlNode,
   yamlNodeAt,
 } from '../read/yaml-tree';
-import { addLines, indentAt, lineStart, type ReadFile, removeLines, type TextEdit } from './text-edit';
 
 /** Text that every YAML reader takes for a string. Ports such as 22:22 would be numbers in YAML 1.1. */
 const PLAIN_SCALAR_PATTERN =

@@ -2,13 +2,15 @@
 
 import { render, text } from '../../core/model/text';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
-import { type ComposeProblem, type LiveState, problemKey } from '../checks/check-context';
+import { type LiveState, problemKey } from '../checks/check-context';
 import { checkStart, type StartCheck } from '../checks/check-start';
 import { nodeAddressWords, parseNodeAddress } from '../checks/create-command';
-import { isSetupHelper, seemsToRunRedis } from '../checks/groups';
+import { isSetupHelper } from '../checks/groups';
 import { withdrawnImageProblem } from '../checks/withdrawn-images';
 import { canBePatched } from '../cure';
 import { isProblemIgnored } from '../ignored';
+import { seemsToRunRedis } from '../is-redis';
+import type { ComposeProblem } from '../problem';
 import type { ComposeProject } from '../read/model';
 import { isEnabledByProfiles } from '../read/project';
 import { directivesNamed } from '../read/service-start';

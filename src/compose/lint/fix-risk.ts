@@ -7,10 +7,11 @@
  */
 
 import { type Text, text } from '../../core/model/text';
-import type { ComposeProblem, TopologyGroup } from '../checks/check-context';
+import type { TopologyGroup } from '../checks/check-context';
 import { clusterReplicasOption, isClusterCreator, isInScript } from '../checks/create-command';
 import { isClusterNode } from '../checks/groups';
 import { canBePatched } from '../cure';
+import type { ComposeProblem } from '../problem';
 import { LINT_RULE_INFO, type LintRule, RUN_AS_ROOT_RISK, SENTINEL_FAILOVER_RISK } from '../rules';
 import { dataFolder, keepsFile } from '../saved-data';
 import { mayReplicate } from '../servers-at-stake';

@@ -1,6 +1,6 @@
+import type { FilePosition } from '../../core/model/file-location';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import type { Text } from '../../core/model/text';
-import type { FilePosition } from '../../core/startup/traced';
 import type { LintRule } from '../rules';
 
 /** The result of checking a project's files, without any container. No text in it has a password. */

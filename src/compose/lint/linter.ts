@@ -3,13 +3,7 @@
 import { render, type Text, text } from '../../core/model/text';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { filePositionOf } from '../../core/startup/traced';
-import {
-  type ComposeProblem,
-  type HostInterface,
-  type LiveState,
-  problemKey,
-  stateWithoutServers,
-} from '../checks/check-context';
+import { type HostInterface, type LiveState, problemKey, stateWithoutServers } from '../checks/check-context';
 import type { StartCheck } from '../checks/check-start';
 import { describeRejectedChar, rejectedStrayChars, strayCharName } from '../checks/invisible-characters';
 import { canBePatched, type FixOptions, type FixResult, fixProblems } from '../cure';
@@ -19,6 +13,7 @@ import { mergeByService } from '../describe-start';
 import type { PatchDraft } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
 import { createPasswordMask, maskTextArgs } from '../passwords';
+import type { ComposeProblem } from '../problem';
 import { describeMisplacedServices } from '../read/file-layout';
 import { UnreadableFile } from '../read/limits';
 import { UnknownPathFailure } from '../read/load';

@@ -1,8 +1,9 @@
 /** Names the variables and env files that a checkout lacks, once for the whole project. */
 
 import { type Text, text } from '../../core/model/text';
-import type { ComposeProblem, TopologyGroup } from '../checks/check-context';
+import type { TopologyGroup } from '../checks/check-context';
 import { wordsOfStart } from '../checks/host-alias';
+import type { ComposeProblem } from '../problem';
 import type { ComposeMachine, UnsetVariable } from '../read/model';
 import { type ComposeMember, type ComposeSetup, isServer } from '../setup';
 

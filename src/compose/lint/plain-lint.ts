@@ -2,9 +2,9 @@
 
 import { isAbsolute, relative, sep } from 'node:path';
 import { Failure, formatFailure } from '../../core/model/failure';
+import type { FilePosition } from '../../core/model/file-location';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/collections';
-import type { FilePosition } from '../../core/startup/traced';
 import { UnreadableFile } from '../read/limits';
 import { costsOfFix, isKeyLossCaution } from './cautions';
 import type { UnreadableProject } from './find-projects';

@@ -11,7 +11,7 @@ import { composeProjectOf, composeServiceOf } from '../../core/model/compose-lab
 import type { DataFolder, KeptFile, ServerToBackUp } from '../../core/model/observed/next-start';
 import { isEmptySnapshot } from '../../core/model/rdb/snapshot-fields';
 import { firstOfEach } from '../../core/model/util/collections';
-import { locateProjectFiles } from './project-containers';
+import { locateProjectFiles } from './label-paths';
 
 export interface ContainerDataLocation {
   readonly kind: 'container';

@@ -1,11 +1,12 @@
 /** Every fix and patch of Compose files is written through here, so that the next `up` deletes no data without a backup. */
 import { homedir } from 'node:os';
 import type { Application } from '../../core/application';
-import { type EngineEndpoint, hasEngineAt, resolveEndpoint } from '../../core/docker/connection/endpoint';
+import { type EngineEndpoint, hasEngineAt, resolveEndpoint } from '../../core/docker/endpoint';
 import { type Engine, runWithTimeout } from '../../core/docker/engine';
 import { addChangesToFailure, describeWithCause, Failure } from '../../core/model/failure';
 import type { ServerToBackUp } from '../../core/model/observed/next-start';
-import { LossRefused, type OperationContext } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { LossRefused } from '../../core/model/refuse-loss';
 import type { Login } from '../../core/model/secrets';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
@@ -29,7 +30,7 @@ export const projectEngineOf = (app: Application): ProjectEngine => ({
 
 /** Connects without a monitor, which would load far more code. The caller disposes of the engine. @throws Failure, Cancelled */
 export async function openEngine(endpoint: EngineEndpoint, signal: AbortSignal): Promise<Engine> {
-  const { connectEngine, pingEngine } = await import('../../core/docker/connection/connect-engine');
+  const { connectEngine, pingEngine } = await import('../../core/docker/connect-engine');
   const engine = connectEngine(endpoint);
   await pingEngine(engine, signal).catch((error: unknown) => {
     engine.dispose();

@@ -4,9 +4,10 @@ import { posix } from 'node:path';
 import type { Application } from '../../core/application';
 import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
-import { hasServerProcess } from '../../core/docker/containers/stop-server';
 import { engineErrorMessage } from '../../core/docker/engine-errors';
 import { hasImage } from '../../core/docker/images/images';
+import { readStartup, type Startup } from '../../core/docker/servers/read-startup';
+import { hasServerProcess } from '../../core/docker/servers/stop-server';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import type { Backup } from '../../core/model/backup';
 import type { DataFiles } from '../../core/model/copies/examined-copy';
@@ -21,28 +22,20 @@ import { type Text, text } from '../../core/model/text';
 import { refusesOurPassword } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
-import { relistAllEngines } from '../../core/monitor/lookup';
-import { readStartup, type Startup } from '../../core/startup/read-startup';
+import { relistAllEngines } from '../../core/sessions/lookup';
 import { enterPassword } from '../../diagnosis/discovery/enter-password';
 import { safetyBackupName, totalKeys } from '../../topologies/backup/backup-layout';
 import { IDLE_SCRIPT } from '../../topologies/backup/backup-volume';
 import { backUpNode, createBackup, discardBackup } from '../../topologies/backup/create-backup';
 import { type DataMasters, findKeyHolders } from '../../topologies/backup/data-masters';
 import { hasData } from '../../topologies/compare-data/beside-keys';
-import { type ConnectedServer, queryInfo } from '../../topologies/compare-data/keyspace';
-import {
-  failWith,
-  isExpectedError,
-  type NodeInTopology as ListedServer,
-  wrapServerError,
-} from '../../topologies/nodes/node-handle';
-import { WriteBlocks } from '../../topologies/nodes/write-blocks';
+import { findDataFiles, findSnapshot } from '../../topologies/newest-copy/data-files';
+import { startServerWithFiles } from '../../topologies/newest-copy/load-files';
+import { type ConnectedServer, queryInfo } from '../../topologies/nodes/keyspace';
+import type { NodeInTopology as ListedServer } from '../../topologies/nodes/node-handle';
+import { failWith, isExpectedError, wrapServerError } from '../../topologies/nodes/server-errors';
 import { runOperation } from '../../topologies/run-operation';
-import {
-  findDataFiles,
-  findSnapshot,
-  startServerWithFiles,
-} from '../../topologies/start-stop/newest-copy/data-files';
+import { WriteBlocks } from '../../topologies/write-pause/write-blocks';
 import type { ContainerDataLocation, DataLocation, MountDataLocation } from './data-places';
 import { type RunningServer, selectServersToStop, stopServers } from './stop-servers';
 

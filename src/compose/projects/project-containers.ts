@@ -1,5 +1,3 @@
-import { existsSync } from 'node:fs';
-import path, { type PlatformPath } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
@@ -9,51 +7,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { firstOfEach, getOrCreate } from '../../core/model/util/collections';
 import type { ProjectLabels } from '../read/model';
 import type { ProjectContainer } from '../setup';
-
-/** Finds the files that Compose's labels name. Compose records paths as its own process saw them. */
-export interface PathLabels {
-  readonly workingDir: string;
-  readonly configFiles: string;
-  readonly environmentFile: string;
-}
-
-export interface FileSystem {
-  readonly path: PlatformPath;
-  readonly exists: (file: string) => boolean;
-}
-
-/** Translates a path between the forms that Windows and WSL have for each other's paths. */
-function translateWslPath(labelPath: string, { path: { sep } }: FileSystem): string {
-  if (sep === '\\')
-    return labelPath.replace(/^\/mnt\/([a-z])(?:\/|$)/, (_, drive: string) => `${drive.toUpperCase()}:\\`);
-  const [prefix, drive] = /^(?:([a-z]):(?=\\)|\\\\wsl(?:\$|\.localhost)\\[^\\]+)/i.exec(labelPath) ?? [];
-  if (prefix === undefined) return labelPath;
-  return `${drive ? `/mnt/${drive.toLowerCase()}` : ''}${labelPath.slice(prefix.length).replaceAll('\\', '/')}`;
-}
-
-/** Commas separate the paths of a label, but a folder's name may have one too. */
-const pathsIn = (label: string): string[] =>
-  label.split(/^([a-z]:|[\\/])/i.test(label) ? /,(?=[a-z]:|[\\/])/i : ',').filter(Boolean);
-
-export function locateProjectFiles(
-  { workingDir, configFiles, environmentFile }: PathLabels,
-  system: FileSystem = { path, exists: existsSync },
-): Pick<ProjectLabels, 'folder' | 'files' | 'envFiles'> {
-  const { resolve, basename, isAbsolute } = system.path;
-  const folder = system.exists(workingDir) ? workingDir : translateWslPath(workingDir, system);
-  const locate = (labelPath: string): string => {
-    const resolvedPath = resolve(
-      folder,
-      folder === workingDir ? labelPath : translateWslPath(labelPath, system),
-    );
-    // For `-f deploy/compose.yml`, podman-compose records that relative path, although its working folder is already deploy.
-    const pathInFolder = resolve(folder, basename(labelPath));
-    return !isAbsolute(labelPath) && !system.exists(resolvedPath) && system.exists(pathInFolder)
-      ? pathInFolder
-      : resolvedPath;
-  };
-  return { folder, files: pathsIn(configFiles).map(locate), envFiles: pathsIn(environmentFile).map(locate) };
-}
+import { locateProjectFiles } from './label-paths';
 
 const PROJECT_LABEL = 'com.docker.compose.project';
 

@@ -1,16 +1,17 @@
 /** A running server would take writes after its backup, which the next `up` then deletes. So it is stopped with the backup. */
 
 import { basename } from 'node:path';
-import { stopServerContainer } from '../../core/docker/containers/stop-server';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { stopServerContainer } from '../../core/docker/servers/stop-server';
 import { text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { NodeControl } from '../../core/monitor/roles';
-import { readStartup } from '../../core/startup/read-startup';
-import { readDumpFileLocation } from '../../topologies/backup/snapshots/consistent-save';
-import type { NodeInTopology, Work } from '../../topologies/nodes/node-handle';
+import { readDumpFileLocation } from '../../topologies/data-files/consistent-save';
+import type { NodeInTopology } from '../../topologies/nodes/node-handle';
+import type { Work } from '../../topologies/nodes/task';
 import { settleAll } from '../../topologies/nodes/wait';
-import type { WriteBlocks } from '../../topologies/nodes/write-blocks';
+import type { WriteBlocks } from '../../topologies/write-pause/write-blocks';
 import type { ContainerDataLocation } from './data-places';
 
 export interface RunningServer extends NodeInTopology {

@@ -1,7 +1,8 @@
 /** How much of a project is read. Reading is synchronous, so a file of a few lines must not expand without end. */
 import { Failure } from '../../core/model/failure';
+import type { FilePosition } from '../../core/model/file-location';
 import { type Text, text } from '../../core/model/text';
-import { type FilePosition, filePositionOf, type SourceSpan } from '../../core/startup/traced';
+import { filePositionOf, type SourceSpan } from '../../core/startup/traced';
 
 const MB = 1024 * 1024;
 

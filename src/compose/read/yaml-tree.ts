@@ -22,7 +22,6 @@ import {
   type TracedText,
   textOf,
 } from '../../core/startup/traced';
-import { applyTextEdits, lineEnd, lineStart } from '../edit/text-edit';
 import { hasInvisibleChar, nameOfInvisible, type StrayChar } from './invisible';
 import {
   cachedByContent,
@@ -33,6 +32,7 @@ import {
   UnreadableFile,
   VALUE_OVERHEAD,
 } from './limits';
+import { applyTextEdits, lineEnd, lineStart } from './text-edit';
 import { createOffsetMapper, strayCharsInYamlLayout } from './yaml-slips';
 
 interface YamlNodeBase {

@@ -1,7 +1,7 @@
+import type { ActivityEntry, ActivitySeverity, ActivityTopic } from '../model/activity-entry';
 import { formatDuration } from '../model/format';
 import { nameList, type Text, text } from '../model/text';
 import { type EventId, storedEventText } from '../stored/event-texts';
-import type { ActivityEntry, ActivitySeverity, ActivityTopic } from './entry';
 import type { EventHistory } from './history';
 import {
   type ActivityEvent,

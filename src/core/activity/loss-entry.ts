@@ -1,9 +1,10 @@
-import { describeWrites, formatBytes, formatCount } from '../model/format';
+import type { ActivityEntry } from '../model/activity-entry';
+import { formatBytes, formatCount } from '../model/format';
 import { backupNameOf, type DataLoss, isCertainLoss, isZeroLoss } from '../model/losses/data-loss';
 import type { Shape } from '../model/spec';
 import type { Text } from '../model/text';
+import { describeWrites } from '../model/write-count';
 import { storedEventText } from '../stored/event-texts';
-import type { ActivityEntry } from './entry';
 import { nodeNameFromId } from './timeline-event';
 
 /** Describes a loss, its cause, and the setting that limits it. */

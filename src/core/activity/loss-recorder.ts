@@ -1,3 +1,4 @@
+import type { ActivityEntry } from '../model/activity-entry';
 import {
   backupNameOf,
   type DataLoss,
@@ -10,9 +11,8 @@ import type { TopologySnapshot } from '../model/snapshot';
 import { observedRole, replicationOf } from '../model/topology';
 import type { Store } from '../monitor/store';
 import { toSharedEntry } from '../stored/activity';
-import type { ActivityEntry } from './entry';
+import type { SharedEntry } from '../stored/kept-entry';
 import { findLosses } from './find-losses';
-import type { SharedEntry } from './kept-entry';
 import { lossEntry, lossEntryId } from './loss-entry';
 import type { LossSource } from './loss-source';
 import { MAX_ACTIVITY_ENTRIES, MAX_LOSSES } from './timeline';

@@ -1,6 +1,6 @@
+import type { ActivityEntry, ActivityStep } from '../model/activity-entry';
 import { isText, type Text } from '../model/text';
 import { type EventId, isEventText } from '../stored/event-texts';
-import type { ActivityEntry, ActivityStep } from './entry';
 
 /** The events that sentinels report between the main ones: down, agreed, leader, promoted and clients told. */
 const MINOR_STEPS: readonly EventId[] = [

@@ -1,3 +1,4 @@
+import type { ActivitySeverity } from '../model/activity-entry';
 import { ownSlots, peersOf, selfPeer } from '../model/cluster-facts';
 import { fullSyncState } from '../model/health/replica-progress';
 import { intersectSlots, type SlotRange, subtractSlots } from '../model/slot-ranges';
@@ -6,7 +7,6 @@ import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf, observedRole } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
 import { electionOf, vacancyOf } from './cluster-elections';
-import type { ActivitySeverity } from './entry';
 import type { FailingPeer, NodeObservation, NodeState, NodeStateChange } from './node-state';
 import {
   explainLink,

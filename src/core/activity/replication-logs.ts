@@ -1,11 +1,11 @@
 import pLimit from 'p-limit';
 import { readLogTail } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
-import { parseLog } from '../logs/parse-log';
 import { debugOnError } from '../model/failure';
 import type { Log } from '../model/log';
 import { parseReplicationLog, REPLICATION_LINE, type ReplicationLogs } from '../model/losses/replication-log';
 import type { ServerLogEntry } from '../model/observed/evidence';
+import { parseLog } from '../model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { hasContainer, otherNodesInContainer } from '../model/topology';
 

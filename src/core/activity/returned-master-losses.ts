@@ -2,7 +2,6 @@
 
 import { hasRunNoWrite } from '../model/copies/running-copy';
 import { errorMessage } from '../model/failure';
-import type { WriteCount } from '../model/format';
 import type { DataLoss } from '../model/losses/data-loss';
 import { countClientWrites, type ReturnedMaster } from '../model/losses/returned-masters';
 import { hasProcess } from '../model/node-presence';
@@ -10,6 +9,7 @@ import { parseWriteCommands } from '../model/parse/command-flags';
 import { hasStatsSinceStart, type Info, parseInfo, startTimeOf } from '../model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { observedRole } from '../model/topology';
+import type { WriteCount } from '../model/write-count';
 import { BacklogReader } from '../redis/replication-stream';
 import { ServerError } from '../redis/reply';
 import { timeLimits } from '../time-limits';

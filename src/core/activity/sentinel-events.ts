@@ -1,10 +1,10 @@
+import type { ActivitySeverity } from '../model/activity-entry';
 import { monitoredMasterName } from '../model/health/node-health';
 import { maskSecrets } from '../model/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, sentinelViewsOf, topologyStructure } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
-import type { ActivitySeverity } from './entry';
 import { describeNextAttempt, explainChoice, explainVotes } from './sentinel-elections';
 import type { ActivityEvent, FailoverPart } from './timeline-event';
 

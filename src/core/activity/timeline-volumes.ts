@@ -1,15 +1,15 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { listTopologyContainers } from '../docker/containers/list-containers';
 import type { Engine } from '../docker/engine';
-import { LABEL } from '../docker/labels';
 import { createVolume, listActivityVolumes, removeVolume } from '../docker/volumes/volumes';
 import { errorMessage } from '../model/failure';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { CoalescingQueue } from '../monitor/turns';
 import { isSharedEntry } from '../stored/activity';
+import { mergeEntries, type SharedEntry } from '../stored/kept-entry';
+import { LABEL } from '../stored/labels';
 import { packRecords, unpackRecords } from '../stored/records';
-import { mergeEntries, type SharedEntry } from './kept-entry';
 import { applyRetention, MAX_ENTRY_AGE_MS } from './timeline';
 import type { ActivityLogs } from './timelines';
 

@@ -1,6 +1,7 @@
+import { type ActivityChange, type ActivityEntry, sortTimeOf } from '../model/activity-entry';
 import type { DrillEvent } from '../model/observed/drill-report';
 import { deepEqual } from '../model/util/deep-equal';
-import { type ActivityChange, type ActivityEntry, sortTimeOf } from './entry';
+import { DISMISSAL_REVISIONS, isCoveredBy, mergeEntries, type SharedEntry } from '../stored/kept-entry';
 import {
   acceptsEvents,
   belongsToFailover,
@@ -17,7 +18,6 @@ import {
   withStep,
 } from './grouped-events';
 import { EventHistory } from './history';
-import { DISMISSAL_REVISIONS, isCoveredBy, mergeEntries, type SharedEntry } from './kept-entry';
 import {
   type ActivityEvent,
   isOutageEvent,

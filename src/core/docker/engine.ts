@@ -8,7 +8,7 @@ import type { AbsentMachine } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
 import { startTimeout, timeLimits } from '../time-limits';
-import type { EngineEndpoint } from './connection/endpoint';
+import type { EngineEndpoint } from './endpoint';
 import { engineFailure, isHangUp } from './engine-errors';
 
 /** How to open connections to an engine. */

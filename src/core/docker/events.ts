@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LEASE_VOLUME_PREFIX } from '../locks/lease';
 import { text } from '../model/text';
 import { isRecord } from '../model/util/json';
+import { LABEL, LEASE_VOLUME_PREFIX } from '../stored/labels';
 import { keepListening } from '../wait';
 import { type Engine, requestEngineStream, runWithTimeout, TimedOut } from './engine';
-import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
 import { APPLIED_VOLUME_PREFIX } from './records/applied-records';
 import { CHANGES_VOLUME_PREFIX } from './records/change-notes';

@@ -1,7 +1,7 @@
-import { LABEL } from '../docker/labels';
-import type { VolumeRow } from '../docker/volumes/volumes';
+import { hasCreatorEnded } from '../docker/holder-process';
+import { LABEL } from '../stored/labels';
+import type { VolumeRow } from '../stored/node-volumes';
 import { timeLimits } from '../time-limits';
-import { hasCreatorEnded } from './holder-process';
 import { holdsWorkLease } from './work-lease';
 
 /** `unsure`: the lease is recent, but has not been seen to be renewed. Watching it for some seconds decides. */

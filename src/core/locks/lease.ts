@@ -1,14 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { Engine } from '../docker/engine';
-import { LABEL } from '../docker/labels';
-import { createVolume, listLeaseVolumes, removeVolume, type VolumeRow } from '../docker/volumes/volumes';
+import { hasCreatorEnded, processLabels } from '../docker/holder-process';
+import { createVolume, listLeaseVolumes, removeVolume } from '../docker/volumes/volumes';
 import { Failure, throwIfCancelled } from '../model/failure';
 import { text } from '../model/text';
+import { LABEL, LEASE_VOLUME_PREFIX } from '../stored/labels';
+import type { VolumeRow } from '../stored/node-volumes';
 import { timeLimits } from '../time-limits';
-import { hasCreatorEnded, processLabels } from './holder-process';
-
-/** The prefix of the names of the volumes that represent leases. */
-export const LEASE_VOLUME_PREFIX = 'redis-topology-lab-lease-';
 
 /**
  * How often a holder shows that it is alive, ms. Like {@link MAX_RENEWAL_AGE_MS}, this never scales: other processes,

@@ -1,5 +1,3 @@
-import { type Text, text } from './text';
-
 /** "0 B", "1.2 KB", "93.6 MB" (1 KB = 1024 bytes, as Redis counts). */
 export function formatBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
@@ -48,26 +46,4 @@ export function shortId(id: string): string {
 /** Shortens a full container id; leaves a name unchanged. */
 export function shortContainerId(id: string): string {
   return /^[0-9a-f]{64}$/.test(id) ? id.slice(0, 12) : id;
-}
-
-/**
- * A number of writes, as exactly as polling tells it. Without `most`, there is no upper bound; if `least` is 0 too, the
- * number is unknown.
- */
-export interface WriteCount {
-  readonly least: number;
-  readonly most?: number | undefined;
-}
-
-/** "500 writes", "about 500 writes", "480 to 620 writes", "at least 480 writes", or "an unknown number of writes". */
-export function describeWrites({ least, most }: WriteCount): Text {
-  if (most === undefined)
-    return least > 0 ? text('at least {0} writes', formatCount(least)) : text('an unknown number of writes');
-  if (least === most) return text('{0} writes', formatCount(least));
-  if (least === 0) return text('up to {0} writes', formatCount(most));
-  // The round number has to be within a tenth of every number in the range.
-  const rounded = Number(((least + most) / 2).toPrecision(2));
-  return rounded <= least * 1.1 && rounded >= most * 0.9
-    ? text('about {0} writes', formatCount(Math.round(rounded)))
-    : text('{0} to {1} writes', formatCount(least), formatCount(most));
 }

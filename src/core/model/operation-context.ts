@@ -1,6 +1,6 @@
 import { Failure } from './failure';
 import type { ProgramImpact } from './observed/program-impact';
-import { joinTexts, type Text, text } from './text';
+import { type Text, text } from './text';
 
 /** Lets an operation report its progress and be canceled. */
 export interface OperationContext {
@@ -47,21 +47,3 @@ export const lockLostFailure = (topologyId: string, topologyName: string): LockL
       about: topologyId,
     },
   );
-
-/** An operation stopped before it caused a loss. It goes ahead when it is run again with `acceptLoss`. */
-export class LossRefused extends Failure {}
-
-/**
- * Refuses losses that the user has not accepted. Pass all at once: accepting covers the whole operation.
- * @param losses what would be lost, in whole sentences
- * @param next how to avoid it
- * @throws LossRefused
- */
-export function refuseLoss(
-  { acceptLoss }: Pick<OperationContext, 'acceptLoss'>,
-  losses: readonly Text[],
-  next: Text,
-): void {
-  const what = joinTexts(losses, ' ');
-  if (what && acceptLoss !== true) throw new LossRefused(what, { next, remedies: ['acceptLoss'] });
-}

@@ -1,6 +1,5 @@
 import type { ExerciseProgress } from './exercise-progress';
 import type { Failure } from './failure';
-import type { WriteCount } from './format';
 import type { NodeEvidence } from './observed/evidence';
 import type { Partition, UnhealedPartition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
@@ -8,6 +7,7 @@ import type { UnfinishedChange } from './observed/unfinished-change';
 import type { SlotRange } from './slot-ranges';
 import type { Shape, Spec } from './spec';
 import type { Text } from './text';
+import type { WriteCount } from './write-count';
 
 /** The role a node was created for, from its labels. */
 export type IntendedRole = 'master' | 'replica' | 'sentinel';

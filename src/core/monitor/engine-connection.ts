@@ -1,4 +1,4 @@
-import type { EngineEndpoint } from '../docker/connection/endpoint';
+import type { EngineEndpoint } from '../docker/endpoint';
 import type { Engine } from '../docker/engine';
 import { engineFailure } from '../docker/engine-errors';
 import { type EngineEvent, watchEvents } from '../docker/events';
@@ -112,7 +112,7 @@ export class EngineConnection {
     this.#endpoint = endpoint;
     store.setEngine({ kind: 'connecting', name: endpoint.name });
     // Loaded on first use, since loading dockerode would slow down activation.
-    const { connectEngine, pingEngine } = await import('../docker/connection/connect-engine');
+    const { connectEngine, pingEngine } = await import('../docker/connect-engine');
     const engine = connectEngine(endpoint);
     const stopTimer = startTimeout(timeLimits.engineCheck, () => {
       if (!engine.local || closeCountAtStart !== this.#closeCount) return;

@@ -1,10 +1,11 @@
-import { type EngineEndpoint, hasEngineAt } from '../docker/connection/endpoint';
-import { type ContainerSettings, DEFAULT_CONTAINER_SETTINGS } from '../docker/containers/containers';
+import { DEFAULT_CONTAINER_SETTINGS } from '../docker/containers/containers';
 import { readExitReport } from '../docker/containers/logs';
+import { type EngineEndpoint, hasEngineAt } from '../docker/endpoint';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { isWaitingForDns } from '../docker/networks/name-lookups';
 import { shouldPoll } from '../model/answers/node-answers';
+import type { ContainerSettings } from '../model/container-settings';
 import { debugOnError, Failure, requireExisting, warnOnError } from '../model/failure';
 import type { Log } from '../model/log';
 import { hasProcess } from '../model/node-presence';

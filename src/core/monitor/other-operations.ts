@@ -1,7 +1,7 @@
 import type { Engine } from '../docker/engine';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
+import { readAnnouncement } from '../locks/announcement';
 import { LeaseWatch } from '../locks/lease-watch';
-import { readAnnouncement } from '../locks/work-lease';
 import { isStopped } from '../model/capabilities';
 import { debugOnError, errorMessage } from '../model/failure';
 import type { MonitorContext } from './monitor-context';

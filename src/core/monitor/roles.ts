@@ -2,11 +2,13 @@
  * What operations need from a monitor, by role. A function takes the smallest role that serves it, so its signature
  * says whether it can reach servers, touch containers or create them.
  */
-import type { ContainerSettings } from '../docker/containers/containers';
+
 import type { Engine } from '../docker/engine';
+import type { ContainerSettings } from '../model/container-settings';
 import type { Log } from '../model/log';
 import type { ClientAccess } from '../model/observed/client-access';
-import type { Examination, FailoverCondition, Finding } from '../model/rules/rule';
+import type { Examination, FailoverCondition } from '../model/rules/examination';
+import type { Finding } from '../model/rules/rule';
 import type { TopologySecrets } from '../model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';

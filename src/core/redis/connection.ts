@@ -2,9 +2,10 @@ import { Socket } from 'node:net';
 import pLimit from 'p-limit';
 import { timeLimits } from '../time-limits';
 import type { RouteName, ServerTarget } from './dial';
+import { DNS_LOOKUP_TIMEOUT_MS, LookupStalls } from './lookup-stalls';
 import { openClient, type RedisClient } from './open-client';
 import { type CommandChunks, pipeCommands } from './pipe';
-import { isReadOnlyCommand } from './queries/questions';
+import { isReadOnlyCommand } from './questions';
 import {
   type BytesReply,
   ConnectionLost,
@@ -16,7 +17,7 @@ import {
   ServerError,
   withReplyTimeout,
 } from './reply';
-import { DNS_LOOKUP_TIMEOUT_MS, LookupStalls, SentinelStalls } from './stalls';
+import { SentinelStalls } from './stalls';
 import { hasServerOnlyCertificate, tlsErrorMessage } from './tls';
 
 const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>

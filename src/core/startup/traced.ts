@@ -3,6 +3,8 @@
  * before the server reads it, and can be shown and edited in the user's own file only if its place survives all of them.
  */
 
+import type { FilePosition } from '../model/file-location';
+
 export interface OffsetRange {
   readonly start: number;
   readonly end: number;
@@ -127,14 +129,6 @@ export const withoutEmptyMarks = (chars: TracedText): TracedText => chars.filter
 
 /** Caches where the lines of the last file begin. A file may have thousands of problems, each with a position. */
 let lineStartCache = { written: '', starts: [0] };
-
-/** A position in a file as people name it. Lines and columns count from 1. */
-export interface FilePosition {
-  readonly file: string;
-  readonly line: number;
-  readonly column: number;
-  readonly endColumn: number;
-}
 
 export function filePositionOf({ file, start, end }: SourceSpan, fileText: string): FilePosition {
   // Editors and Compose end a line at a lone carriage return too.

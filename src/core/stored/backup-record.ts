@@ -1,7 +1,7 @@
-import { LABEL } from '../docker/labels';
 import type { Backup, BackupShard, UnreplicatedWritesSummary } from '../model/backup';
 import { isNumber, isString, listOf, matching, objectWith, optional } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
+import { LABEL } from './labels';
 import { isShape, readSpec } from './spec';
 
 const BACKUP_VERSION = 1;

@@ -1,4 +1,3 @@
-import { LABEL } from '../docker/labels';
 import {
   type ExerciseNote,
   type ExerciseProgress,
@@ -21,6 +20,7 @@ import {
   recordWithValues,
 } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
+import { LABEL } from './labels';
 import { unpackRecords } from './records';
 
 interface CopiedKeysRecord {

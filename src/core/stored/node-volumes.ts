@@ -1,11 +1,10 @@
 /** A node's volume outlives its container, so it carries what is needed to create that container again. */
 
 import { isIP } from 'node:net';
-import type { ContainerSettings } from '../docker/containers/containers';
-import { LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from '../docker/labels';
-import type { VolumeRow } from '../docker/volumes/volumes';
+import type { ContainerSettings } from '../model/container-settings';
 import type { MissingNode } from '../model/snapshot';
 import { isRecord, parseJson } from '../model/util/json';
+import { LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from './labels';
 
 /**
  * The labels for a node's volume.
@@ -81,4 +80,11 @@ export function toMissingNode(nodeVolume: NodeVolume, fallbackIndex: number): Mi
     remains: { containerName: container, volumeName: volume, machine },
     answer: { kind: 'pending' },
   };
+}
+
+export interface VolumeRow {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** On our clock, ms since 1970; undefined if the engine does not say. */
+  readonly createdAt?: number;
 }

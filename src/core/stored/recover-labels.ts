@@ -1,11 +1,11 @@
 /** Before version 1.3.0, only containers said what a node is. Without them, that is read from the nodes' files. */
 
-import type { NodeLabels, TopologyLabels } from '../docker/labels';
 import { requirepassIn } from '../model/config/directives';
 import { withCurrentSizes } from '../model/sizes';
 import type { IntendedRole } from '../model/snapshot';
 import { defaultSpec, type Spec } from '../model/spec';
 import { parseDirectives, readConfiguration } from '../startup/configuration';
+import type { NodeLabels, TopologyLabels } from './labels';
 import type { NodeVolume } from './node-volumes';
 
 /** A node's volume, with the files that say what the node is. */

@@ -2,10 +2,10 @@
 
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
-import type { TarFile } from '../docker/files/tar';
 import type { ReplicatedWrite } from '../model/losses/own-writes';
 import { isNumber, isString, listOf, objectWith, optional } from '../model/util/guards';
 import { parseJson } from '../model/util/json';
+import type { TarFile } from '../model/util/tar-file';
 
 export const WRITE_LIST_FILE = 'own-writes.json.gz';
 

@@ -15,7 +15,6 @@ import { mergeWithPreviousAnswer } from '../../core/monitor/polling';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { queryNode } from '../../core/redis/queries/query-node';
-import { queryOwnAddress } from '../../core/redis/queries/query-own-address';
 import type { TlsIdentity } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 import {
@@ -25,6 +24,7 @@ import {
   serverIdsIn,
 } from '../discovery/grouping/sighting';
 import type { AddressAccess, AddressEntry } from './address-entry';
+import { queryOwnAddress } from './query-own-address';
 
 /** A balancer that picks one of three servers at random goes unnoticed in one of 81 cases. */
 const BALANCER_PROBES = 4;

@@ -20,12 +20,12 @@ import type {
 } from '../../core/model/observed/client-access';
 import type { SettingName } from '../../core/model/observed/evidence';
 import { quoteConfigArg } from '../../core/model/quoting';
-import { HOST_NETWORK } from '../../core/model/rules/networks';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/ends';
+import { HOST_NETWORK } from '../networks';
 import { type ClientWalk, findReachableAddress } from './client-route';
 import { DEFAULT_BRIDGE, HostPorts, PORT_PLACEHOLDER } from './host-ports';
 

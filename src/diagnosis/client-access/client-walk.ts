@@ -11,7 +11,6 @@ import { hostOf } from '../../core/model/topology';
 import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { TopologySource } from '../../core/monitor/roles';
 import { directRoutes } from '../../core/redis/dial';
-import { identifyServerAt } from '../../core/redis/queries/identify';
 import {
   type ClientRedirection,
   type ClientWalk,
@@ -20,6 +19,7 @@ import {
   type NodeEndpoint,
   sentinelRedirections,
 } from './client-route';
+import { identifyServerAt } from './identify';
 import { judgeAccess } from './judge-access';
 
 export type WalkSource = Pick<TopologySource, 'targetTo' | 'connectionTo'>;

@@ -1,8 +1,8 @@
 import { type ContainerRow, nameBeforeSetAside } from '../../core/docker/containers/container-row';
+import { DEFAULT_SENTINEL_PORT, type Startup } from '../../core/docker/servers/read-startup';
 import { composeServiceOf } from '../../core/model/compose-labels';
 import type { ContainerFacts, NodeAnswer } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
-import { DEFAULT_SENTINEL_PORT, type Startup } from '../../core/startup/read-startup';
 import { groupingKeyOf } from './grouping/peer-references';
 import {
   type ContainerObservation,

@@ -1,6 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
 import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
 import { readListeningPorts } from '../../core/docker/networks/ports';
+import { readStartup, readStoredNodeIds, type Startup } from '../../core/docker/servers/read-startup';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
@@ -8,13 +9,12 @@ import type { ContainerFacts } from '../../core/model/snapshot';
 import type { DiscoveryOptions } from '../../core/monitor/discoverer';
 import { connectionKey, serverTarget } from '../../core/monitor/server-target';
 import type { NodeConnection } from '../../core/redis/connection';
-import { answersTls, type ProbeVerdict, probeServer } from '../../core/redis/queries/probe';
 import { queryNode } from '../../core/redis/queries/query-node';
 import type { TlsIdentity } from '../../core/redis/tls';
-import { readStartup, readStoredNodeIds, type Startup } from '../../core/startup/read-startup';
 import { timeLimits } from '../../core/time-limits';
 import { type DiscoveredContainer, DiscoveredServer } from './discovered-container';
 import { areNeighbors } from './grouping/compose';
+import { answersTls, type ProbeVerdict, probeServer } from './probe';
 
 interface DiscoveryProbeOptions extends Pick<DiscoveryOptions, 'connections' | 'log' | 'now' | 'onChange'> {
   readonly loginOf: (server: DiscoveredServer) => Promise<Login | undefined>;

@@ -6,7 +6,6 @@ import {
   nameBeforeSetAside,
 } from '../../core/docker/containers/container-row';
 import type { Engine } from '../../core/docker/engine';
-import { LABEL } from '../../core/docker/labels';
 import { isLocalhost } from '../../core/model/addresses/addresses';
 import { errorMessage, warnOnError } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
@@ -17,6 +16,7 @@ import type { Discoverer, DiscoveryOptions, ServerLocation } from '../../core/mo
 import { connectionKey } from '../../core/monitor/server-target';
 import type { TlsIdentity } from '../../core/redis/tls';
 import type { TlsFilePaths } from '../../core/startup/configuration';
+import { LABEL } from '../../core/stored/labels';
 import { certificatesOf } from './certificates';
 import { DiscoveredContainer, type DiscoveredServer } from './discovered-container';
 import { DiscoveryProbes } from './discovery-probes';

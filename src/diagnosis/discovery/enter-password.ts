@@ -7,7 +7,7 @@ import { text } from '../../core/model/text';
 import { hasContainer, requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { findLockedSentinels } from '../../topologies/failover/find-sentinels';
-import { failWith } from '../../topologies/nodes/node-handle';
+import { failWith } from '../../topologies/nodes/server-errors';
 
 /**
  * Tries a login on discovered servers and remembers it for those that accept it.

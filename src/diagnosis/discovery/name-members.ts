@@ -3,7 +3,7 @@ import { findStoppedTopology } from '../../core/docker/records/stopped-topologie
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { relistAllEngines, topologyNamed } from '../../core/monitor/lookup';
+import { relistAllEngines, topologyNamed } from '../../core/sessions/lookup';
 import { unknownTopologyFailure } from '../../topologies/find-topologies';
 
 /** The containers that stand for a discovered topology. Its sentinels may also monitor others. */

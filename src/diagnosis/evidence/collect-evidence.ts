@@ -1,15 +1,13 @@
-import { BUILT_IN_SETTING } from '../../core/docker/connection/endpoint';
 import { inspectContainer, readCpuUsage } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
+import { readStartup, type Startup } from '../../core/docker/servers/read-startup';
 import { parseMaskedLog } from '../../core/known-passwords';
 import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { parseDirectives } from '../../core/model/config/directives';
-import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { holdsIn } from '../../core/model/copies/take-down-record';
 import { errorMessage } from '../../core/model/failure';
 import {
-  type ClientEvidence,
   type NodeEvidence,
   type ObservedSettings,
   pickObservedSettings,
@@ -25,92 +23,30 @@ import {
   replicationOf,
   requireContainer,
 } from '../../core/model/topology';
-import { findLeftoverContainer } from '../../core/monitor/listing/left-containers';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
-import { type TlsFilePaths, tlsCliArgs } from '../../core/startup/configuration';
-import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { areNeighbors } from '../discovery/grouping/compose';
 import { isTimingOut } from '../findings/containers/containers';
 import { findForeignSentinels } from '../findings/sentinel/foreign-sentinels';
-import { createsOnlyMasters } from '../repair/plans/create-cluster';
+import { createsOnlyMasters } from '../repair-plans/create-cluster';
+import { readClientEvidence } from './client-evidence';
 import {
-  findServersSharingData,
   findUnreachableSearchPorts,
-  findUnreadConfig,
-  type InspectedContainer,
   readCertificateEvidence,
   readModulesEvidence,
-  readOtherServer,
   toContainerEvidence,
 } from './container-evidence';
 import type { EvidenceRound } from './evidence-round';
+import { findLeftoverContainer } from './left-containers';
 import { isMasterLinkDown, needsLog, readContainerOutput, readLogFile, toLogEvidence } from './log-evidence';
 import { readLookupEvidence } from './lookup-evidence';
+import { findServersSharingData, findUnreadConfig, readOtherServer } from './mount-evidence';
+import type { InspectedContainer } from './mounts';
 import {
   errorCountIncreases,
   probeWritePause,
   readServerEvidence,
   readStrandedKeys,
 } from './server-evidence';
-
-/** How the user reaches a node from a shell, as we do. @throws Failure */
-export async function readClientEvidence(
-  node: NodeSnapshot,
-  settings: ObservedSettings | undefined,
-  { engine, targetTo, hasOurCertificates }: EvidenceRound,
-): Promise<ClientEvidence> {
-  const target = targetTo(node.id);
-  const login = await target?.login?.();
-  const loginFacts = { user: login?.user, needsPassword: login !== undefined };
-  if (!engine) {
-    const { passwordInPod, clientOptions: options = [] } = target ?? {};
-    const podLoginFacts = passwordInPod ? { needsPassword: false, passwordInPod } : {};
-    return { ...loginFacts, ...podLoginFacts, docker: undefined, options };
-  }
-  const container = requireContainer(node);
-  let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
-  if (hasOurCertificates) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, own: undefined };
-  else if (node.tls) tls = (await readStartup(engine, container.id)).tls?.files;
-  return {
-    ...loginFacts,
-    docker: dockerCommand(engine, container.machine),
-    engineOptions: engineOptions(engine),
-    options: [
-      ...hostOption(settings?.bind),
-      '-p',
-      String(node.port),
-      ...(login?.user === undefined ? [] : ['--user', login.user]),
-      ...(tls ? tlsCliArgs(tls) : []),
-    ],
-  };
-}
-
-/** The client connects to 127.0.0.1 by default, where a server may not listen. */
-function hostOption(bind = ''): string[] {
-  const hosts = bind.split(' ').map((host) => host.replace(/^-/, ''));
-  const isLocal = hosts.some((host) => ['', '*', '0.0.0.0', '127.0.0.1', 'localhost'].includes(host));
-  return isLocal ? [] : ['-h', hosts[0] === '::*' ? '::1' : (hosts[0] ?? '')];
-}
-
-/** Names the engine unless `docker` chooses the same by itself. */
-function dockerCommand(engine: Engine, machine: string | undefined): string[] {
-  const member =
-    machine === undefined
-      ? engine
-      : engine.members[engine.machineFacts.findIndex(({ name }) => name === machine)];
-  const { source, host, name, tls } = (member ?? engine).endpoint;
-  if (source !== 'setting' && source !== 'built-in' && machine === undefined) return ['docker'];
-  // `docker -H` would lack the TLS certificates, which are stored with the Docker context.
-  return tls && name !== host ? ['docker', '--context', name] : ['docker', '-H', host];
-}
-
-function engineOptions({ endpoint: { source, name } }: Engine): string[] {
-  return source === BUILT_IN_SETTING
-    ? ['--engine', BUILT_IN_SETTING]
-    : source === 'setting'
-      ? ['--engine', name]
-      : [];
-}
 
 const UNKNOWN_STRANDED_KEYS: StrandedKeys = { kind: 'unknown' };
 

@@ -1,123 +1,24 @@
 import { X509Certificate } from 'node:crypto';
-import { inspectContainer } from '../../core/docker/containers/containers';
 import { readLogTail } from '../../core/docker/containers/logs';
-import { readBundledModules } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
-import { isFolder, readContainerFile, readPlainFile } from '../../core/docker/files/files';
-import { listCopiedPaths } from '../../core/docker/images/images';
+import { readContainerFile, readPlainFile } from '../../core/docker/files/files';
 import { readListeningPorts } from '../../core/docker/networks/ports';
+import { readBundledModules } from '../../core/docker/servers/start-server';
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import { bundledModuleLines } from '../../core/model/config/bundled-modules';
-import { dataFilesOf, findMountOf, mountSourcePath } from '../../core/model/config/data-files';
 import { searchVersionNeedsRelay } from '../../core/model/config/loopback-relay';
 import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
-import {
-  type CertificateEvidence,
-  type ContainerEvidence,
-  type ContainerMount,
-  isWithinPath,
-  type ModulesEvidence,
-  type NetworkEvidence,
-  type NodeEvidence,
-  type OtherServer,
-  type UnreadConfig,
+import type {
+  CertificateEvidence,
+  ContainerEvidence,
+  ModulesEvidence,
+  NetworkEvidence,
+  NodeEvidence,
 } from '../../core/model/observed/evidence';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { requireContainer } from '../../core/model/topology';
-import { queryDataEvidence } from '../../core/redis/queries/query-evidence';
-import { imageNamed } from '../../core/startup/images';
-import type { Startup } from '../../core/startup/read-startup';
-import { NODE_CERTIFICATE } from '../../topologies/create/tls';
+import { NODE_CERTIFICATE } from '../../topologies/server-config/tls';
 import type { EvidenceRound } from './evidence-round';
-
-export type InspectedContainer = Awaited<ReturnType<typeof inspectContainer>>;
-
-export function inspectedMountsOf({ Mounts, HostConfig }: InspectedContainer): ContainerMount[] {
-  // `docker inspect` shows a volume's subpath only in HostConfig.Mounts, not in Mounts.
-  const requestedMounts: readonly { Target: string; VolumeOptions?: { Subpath?: string } }[] =
-    HostConfig.Mounts ?? [];
-  return (Mounts ?? []).map((m) => ({
-    type: m.Type ?? 'bind',
-    destination: m.Destination,
-    source: m.Name ?? m.Source ?? '',
-    subpath: requestedMounts.find(({ Target }) => Target === m.Destination)?.VolumeOptions?.Subpath,
-    writable: m.RW !== false,
-  }));
-}
-
-const SERVER_CONFIG_PATTERN = /\/(?![^/]*sentinel)[^/]*(redis|valkey)[^/]*\.conf$/i;
-
-/**
- * A configuration file, mounted or built into the image, whose settings the server does not have.
- * @param path the file in its command
- * @throws Failure
- */
-export async function findUnreadConfig(
-  engine: Engine,
-  inspected: InspectedContainer,
-  path: string | undefined,
-  startup: Startup | undefined,
-  { configFile }: Partial<NodeEvidence> = {},
-): Promise<UnreadConfig | undefined> {
-  const binds = inspectedMountsOf(inspected).filter(({ type }) => type === 'bind');
-  const namedPath = configFile || path;
-  if (namedPath) {
-    const mount = findMountOf(namedPath, binds);
-    return mount && (await isFolder(engine, inspected.Id, namedPath))
-      ? { path: namedPath, source: mountSourcePath(namedPath, mount), isFolder: true, isNamed: true }
-      : undefined;
-  }
-  // A script may pass the file on in another way, so this takes a command that is understood completely.
-  if (configFile !== '' || startup?.persistence === undefined) return undefined;
-  const isUnusedConfigFile = (file: string): boolean =>
-    SERVER_CONFIG_PATTERN.test(file) && !inspected.Args.some((arg) => arg.includes(file));
-  const mounted = binds.find(({ destination }) => isUnusedConfigFile(destination));
-  if (mounted)
-    return {
-      path: mounted.destination,
-      source: mounted.source,
-      isFolder: await isFolder(engine, inspected.Id, mounted.destination),
-    };
-  const copiedPath = imageNamed(inspected.Config.Image)
-    ? undefined
-    : (await listCopiedPaths(engine, inspected.Image)).find(isUnusedConfigFile);
-  return copiedPath === undefined ? undefined : { path: copiedPath, source: undefined, isFolder: false };
-}
-
-/** Other servers that mount this node's data folder. */
-export function findServersSharingData(
-  node: NodeSnapshot,
-  evidence: NodeEvidence,
-  otherNodes: readonly NodeSnapshot[],
-  { rows }: EvidenceRound,
-): NodeSnapshot[] {
-  const files = dataFilesOf(node, evidence, evidence.container?.mounts ?? []);
-  if (files.length === 0) return [];
-  const sharingRows = rows.filter(
-    ({ facts, mountSources = [] }) =>
-      facts.id === node.container?.id ||
-      mountSources.some((source) => files.some(({ place }) => isWithinPath(place, source))),
-  );
-  const ids = new Set<string | undefined>(sharingRows.map(({ facts }) => facts.id));
-  return otherNodes.filter(({ answer, container }) => answer.kind === 'data' && ids.has(container?.id));
-}
-
-/** Where a server of another topology keeps its data. @throws Failure, NoRoute, NoReply, ServerError */
-export async function readOtherServer(
-  engine: Engine,
-  node: NodeSnapshot,
-  { connectionTo, now }: EvidenceRound,
-): Promise<OtherServer> {
-  const [inspected, dataEvidence] = await Promise.all([
-    inspectContainer(engine, requireContainer(node).id),
-    connectionTo(node.id).then((connection) => queryDataEvidence(connection, now)),
-  ]);
-  return {
-    id: node.id,
-    name: node.name,
-    files: dataFilesOf(node, dataEvidence, inspectedMountsOf(inspected)),
-  };
-}
+import { type InspectedContainer, inspectedMountsOf } from './mounts';
 
 const LOG_TAIL_LINES = 60;
 

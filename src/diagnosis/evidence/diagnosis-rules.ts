@@ -4,7 +4,7 @@
 export * from '../../core/activity/timeline-rules';
 export { AddressSurvey } from '../addresses/address-survey';
 export { clientAccessFromWalk, walkAsClient } from '../client-access/client-walk';
-export { doubtfulSlots } from '../findings/cluster/cluster-views';
+export { doubtfulSlots } from '../cluster-views';
 export { openSlotsRule } from '../findings/cluster/open-slots';
 export { ALL_RULES, evaluateNow, evaluateRules } from '../findings/evaluate-rules';
 export { describeGaps, gapsIn } from '../findings/inputs';

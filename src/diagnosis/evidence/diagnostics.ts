@@ -10,7 +10,8 @@ import { displayStateOf, toDisplaySnapshot } from '../../core/model/health/shown
 import type { Log } from '../../core/model/log';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { NodeEvidence } from '../../core/model/observed/evidence';
-import type { Examination, FailoverCondition, Finding, FindingRule } from '../../core/model/rules/rule';
+import type { Examination, FailoverCondition } from '../../core/model/rules/examination';
+import type { Finding, FindingRule } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { containerOrPodId, containerStatusOf, isReadOnly } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';

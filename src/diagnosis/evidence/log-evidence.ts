@@ -4,13 +4,13 @@ import type { Engine } from '../../core/docker/engine';
 import { execInContainer } from '../../core/docker/exec/exec';
 import { readContainerFile } from '../../core/docker/files/files';
 import { parseMaskedLog } from '../../core/known-passwords';
-import { findFatalLine, findLastFatalLine, findLinkErrorLine } from '../../core/logs/log-causes';
-import { MAX_LOG_LINES } from '../../core/logs/parse-log';
 import type { NodeEvidence, ServerLogEntry } from '../../core/model/observed/evidence';
+import { MAX_LOG_LINES } from '../../core/model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterOf, requireContainer } from '../../core/model/topology';
-import { isRestarting } from '../findings/containers/exits';
+import { isRestarting } from '../findings/restarting';
 import { hasUnreachablePeer } from '../findings/sentinel/sentinel-reach';
+import { findFatalLine, findLastFatalLine, findLinkErrorLine } from '../logs/log-causes';
 
 export const isMasterLinkDown = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';

@@ -7,7 +7,7 @@ import type { DnsLookupEvidence } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, replicationOf, sentinelViewsOf } from '../../core/model/topology';
 import { isNodeHostname, settingValueOf } from '../links/ends';
-import type { InspectedContainer } from './container-evidence';
+import type { InspectedContainer } from './mounts';
 
 interface LookupContext {
   readonly engine: Engine;

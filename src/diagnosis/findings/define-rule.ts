@@ -1,4 +1,3 @@
-import { mayNodeRunOutsideEngine } from '../../core/model/rules/address-place';
 import { adviceRemedy, type RepairOrAdvice, repairRemedy } from '../../core/model/rules/remedy';
 import {
   type EvidenceLine,
@@ -10,8 +9,6 @@ import {
 } from '../../core/model/rules/rule';
 import type { RuleId } from '../../core/model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
 
 /** A list whose entries may have a condition, as in `[always, isDown && sometimes]`, and may be lists themselves. */
 export type ConditionalList<T> = readonly (T | readonly T[] | false | undefined)[];
@@ -139,43 +136,3 @@ export const quoteFirstFew = <T>(
   items: readonly T[],
   linesOf: (item: T) => EvidenceLine | readonly EvidenceLine[],
 ): EvidenceLine[] => items.slice(0, 6).flatMap((item) => linesOf(item));
-
-// Advice for a node that the others cannot reach, and that we cannot see. It may well be running, and serving clients.
-
-export function adviseCheckingMachine(
-  { name }: Pick<NodeSnapshot, 'name'>,
-  { shape }: TopologySnapshot,
-): Text {
-  return shape === 'cluster'
-    ? text(
-        '{0} is in no container of this engine. Check on its machine that it is running, that its port and its bus port are published and pass the firewall, and that cluster-announce-ip is the address of that machine.',
-        name,
-      )
-    : text(
-        '{0} is in no container of this engine. Check on its machine that it is running, that it does not listen on 127.0.0.1 only (bind), and that its port is published and passes the firewall.',
-        name,
-      );
-}
-
-/**
- * Replacing a master that is only cut off from here would make two, so that repair is made only if it is asked for.
- */
-export function withholdIfMasterUnseen(
-  masters: readonly (NodeSnapshot | undefined)[],
-  remedy: MatchDraft['remedy'],
-  snapshot: TopologySnapshot,
-): MatchRemedy {
-  const unseenMaster = masters.find((node) => mayNodeRunOutsideEngine(node, snapshot));
-  if (!unseenMaster) return { remedy };
-  const advice = adviseCheckingMachine(unseenMaster, snapshot);
-  if (!('kind' in remedy)) return { remedy: advice };
-  if (remedy.kind !== 'takeOver') return { remedy };
-  return {
-    remedy: text(
-      '{0} {1}',
-      advice,
-      text('Only if it has stopped for good, promote a replica with {0}.', userAction('failover')),
-    ),
-    withheld: remedy,
-  };
-}

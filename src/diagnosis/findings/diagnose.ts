@@ -2,7 +2,7 @@ import type { Application } from '../../core/application';
 import { requireExisting } from '../../core/model/failure';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
 import type { ClientAccess } from '../../core/model/observed/client-access';
-import type { Examination } from '../../core/model/rules/rule';
+import type { Examination } from '../../core/model/rules/examination';
 import type { Health } from '../../core/model/snapshot';
 
 export interface Diagnosis extends Examination {

@@ -4,8 +4,8 @@ import { evidenceLine, type Finding, type FindingRule, type RuleMatch } from '..
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { manualAdviceOf, manualCommandsOf } from '../repair/plans/by-hand';
-import { findRepairRefusal } from '../repair/plans/plan-repair';
+import { manualAdviceOf, manualCommandsOf } from '../repair-plans/by-hand';
+import { findRepairRefusal } from '../repair-plans/plan-repair';
 import { arrangeByCause } from './causes';
 import { driftedAddress, misannounced } from './cluster/cluster-addresses';
 import { busUnreachable, cutPeers } from './cluster/cluster-bus';
@@ -17,8 +17,9 @@ import {
   sameNodeId,
 } from './cluster/cluster-membership';
 import * as slotRules from './cluster/cluster-slots';
-import { searchCutOff, timeSeriesOneShard } from './cluster/modules';
+import { searchCutOff } from './cluster/modules';
 import { openSlotsRule, strandedKeysRule } from './cluster/open-slots';
+import { timeSeriesOneShard } from './cluster/time-series';
 import * as containerRules from './containers/containers';
 import { containerExited, containerRestarting, notListening } from './containers/exits';
 import { machineStopped, machineUnresponsive, singlePointOfFailure } from './containers/machines';

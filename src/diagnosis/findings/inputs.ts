@@ -1,7 +1,8 @@
 import { isUnchecked } from '../../core/model/answers/peer-reports';
 import { whyNotAsked } from '../../core/model/health/node-health';
 import { joinFirstNames } from '../../core/model/node-names';
-import type { CheckGap, FindingRule, RuleInput } from '../../core/model/rules/rule';
+import type { CheckGap } from '../../core/model/rules/examination';
+import type { FindingRule, RuleInput } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainerOrPod, type SourceAbility, sourceCan } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';

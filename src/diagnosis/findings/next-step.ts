@@ -1,5 +1,4 @@
 import { shellCommandLine } from '../../core/model/quoting';
-import { networksOf } from '../../core/model/rules/networks';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { hasContainerOrPod } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
@@ -14,7 +13,8 @@ import {
   usesTlsForLink,
 } from '../links/ends';
 import { isLoginAccepted } from '../links/handshake';
-import { cliProgramOf } from '../repair/plans/by-hand';
+import { networksOf } from '../networks';
+import { cliProgramOf } from '../repair-plans/by-hand';
 import { applicableEntries, type ConditionalList } from './define-rule';
 
 // Advice for problems whose cause no rule knows: what was ruled out, and a command that shows more.

@@ -2,8 +2,8 @@ import { REPLICA_LAG_TOLERANCE_MS, sustainedLagBytes } from '../../core/model/he
 import { type Finding, rootCausesIn } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { lagBytes } from '../../core/model/topology';
+import { replicasIn } from '../roles';
 import { ALL_RULES } from './evaluate-rules';
-import { replicasIn } from './roles';
 
 /**
  * How long after the first sample a single diagnosis should keep sampling, given the latest one. 0 if there is nothing

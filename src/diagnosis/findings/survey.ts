@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
-import type { FailoverCondition } from '../../core/model/rules/rule';
+import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { Health, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { interruptedDrillRemarks, listTopologies } from '../../topologies/find-topologies';

@@ -2,10 +2,10 @@ import type { Application } from '../../core/application';
 import { failedCheck, type ReadinessCheck } from '../../core/model/checks';
 import { assertFindingsShown } from '../../core/model/conditions';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { FailoverCondition } from '../../core/model/rules/rule';
+import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { isRestoring, lockedOutMessage } from '../../topologies/backup/lockout/admit-clients';
+import { isRestoring, lockedOutMessage } from '../../topologies/lockout/admit-clients';
 import { verifyTopology } from '../../topologies/verify/verify-topology';
 import { diagnoseTopology } from './diagnose';
 

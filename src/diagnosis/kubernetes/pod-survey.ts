@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
-import { MAX_LOG_LINES } from '../../core/logs/parse-log';
 import { debugOnError, errorMessage, Failure } from '../../core/model/failure';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
+import { MAX_LOG_LINES } from '../../core/model/parse/parse-log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
 import { collectSentinelHellos } from '../../core/redis/sentinel-events';
@@ -12,8 +12,9 @@ import { isCandidateAt, type PodServerCandidate, serverCandidatesIn } from './ca
 import { groupPods, peerReportsOfPod } from './group-pods';
 import { KubernetesLoginNeeded, kubernetesFailure, type NamespaceEntry, namespaceId } from './kubectl';
 import { type KubernetesSecret, NamespaceClient } from './namespace-client';
-import { type LabelSelector, PodList, parseLabelSelector } from './pod-list';
+import { PodList } from './pod-list';
 import { PodRoute, type ReadSecrets } from './pod-route';
+import { type LabelSelector, parseLabelSelector } from './selector';
 
 /** How often to listen for sentinels that we do not know, to read a Secret, and to retry a cluster that has failed. */
 const REPEAT_INTERVAL_MS = { listen: 30_000, secret: 15_000, failed: 5000 };

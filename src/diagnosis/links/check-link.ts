@@ -1,10 +1,10 @@
 import { joinFirstNames } from '../../core/model/node-names';
 import type { Repair, RepairOrAdvice } from '../../core/model/rules/remedy';
 import type { EvidenceLine, RuleMatch } from '../../core/model/rules/rule';
-import { recentRefusalLines } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
+import { recentRefusalLines } from '../server-records';
 import type { LinkMismatch, NodeLink } from './ends';
 import {
   loginMismatch,

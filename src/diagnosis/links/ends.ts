@@ -3,7 +3,6 @@
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import type { LoginProblem, SettingName } from '../../core/model/observed/evidence';
 import { isPodHost } from '../../core/model/observed/pod-facts';
-import { networksOf } from '../../core/model/rules/networks';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
 import {
   type EvidenceLine,
@@ -14,6 +13,7 @@ import {
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { hostOf, isNodeAt, observedRole } from '../../core/model/topology';
+import { networksOf } from '../networks';
 
 /** The inputs that a rule reads by checking a link. */
 export const LINK_INPUTS: readonly RuleInput[] = ['container', 'config', 'acl', 'file', 'log'];

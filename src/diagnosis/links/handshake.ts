@@ -1,6 +1,5 @@
 // Checks of whether the target of a connection accepts it.
 
-import { latestEntries } from '../../core/logs/log-causes';
 import { hasDownFlag } from '../../core/model/answers/peer-reports';
 import { mountBlockingRewrite } from '../../core/model/config/data-files';
 import { serverVersionOf } from '../../core/model/images/server-version';
@@ -10,13 +9,14 @@ import {
   type MaskedLogin,
   type ServerAuthRules,
 } from '../../core/model/observed/evidence';
-import { adviseRestart } from '../../core/model/rules/restart-advice';
 import { observationLine } from '../../core/model/rules/rule';
-import { aclRefusalLine, recentAclRefusals } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { sentinelViewsOf } from '../../core/model/topology';
-import { ALLOW_PLAIN_BUS, protectsBus } from '../../topologies/create/cluster-bus';
+import { ALLOW_PLAIN_BUS, protectsBus } from '../../topologies/server-config/cluster-bus';
+import { latestEntries } from '../logs/log-causes';
+import { adviseRestart } from '../restart-advice';
+import { aclRefusalLine, recentAclRefusals } from '../server-records';
 import {
   haveSeparateLoopbacks,
   isOwnHost,

@@ -2,19 +2,13 @@
 
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import { classifyAddress } from '../../core/model/rules/address-place';
-import {
-  describeNetworks,
-  HOST_NETWORK,
-  mostCommonNetwork,
-  networksOf,
-  shareNoNetwork,
-} from '../../core/model/rules/networks';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
-import { adviseRestart, withRecreationWarning } from '../../core/model/rules/restart-advice';
 import { idsOf, observationLine } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, observedRole } from '../../core/model/topology';
+import { describeNetworks, HOST_NETWORK, mostCommonNetwork, networksOf, shareNoNetwork } from '../networks';
+import { adviseRestart, withRecreationWarning } from '../restart-advice';
 import {
   type AnnouncedSetting,
   announcementOf,

@@ -2,9 +2,9 @@ import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { cancelableDelay } from '../../core/wait';
+import { sortedClusterMembersIn } from '../repair-plans/cluster';
+import { claimSameSlot } from '../repair-plans/meet';
 import { refreshExaminedTopology } from './await-effect';
-import { sortedClusterMembersIn } from './plans/cluster';
-import { claimSameSlot } from './plans/meet';
 import type { RunningRepair } from './repair-context';
 
 /** Replicas reconnect every second, and a master may delay a synchronization for 5 s. */

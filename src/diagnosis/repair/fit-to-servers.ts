@@ -8,10 +8,15 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, onlyMaster, replicationOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { nodeByRef, REWRITE_COMMAND, type RedisCommand } from '../../topologies/failover/failover-plan';
+import { nodeByRef } from '../../topologies/failover/failover-plan';
+import { REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
 import { type NodeStartConfig, readStartConfigs } from '../../topologies/nodes/start-config';
-import { type LoginFactsLookup, readLinkLogins } from './link-logins';
-import { chooseLogin, chooseSentinelLogin, isPartOfSetup, type LoginFacts } from './plans/choose-login';
+import {
+  chooseLogin,
+  chooseSentinelLogin,
+  isPartOfSetup,
+  type LoginFacts,
+} from '../repair-plans/choose-login';
 import {
   type ManualStep,
   mapPlans,
@@ -21,13 +26,14 @@ import {
   type RepairRefusal,
   refuseRepair,
   withRemarks,
-} from './plans/repair-plan';
+} from '../repair-plans/repair-plan';
 import {
   type CommandStep,
   PASSWORD_PLACEHOLDER,
   type RepairStep,
   settingChangesOf,
-} from './plans/repair-step';
+} from '../repair-plans/repair-step';
+import { type LoginFactsLookup, readLinkLogins } from './link-logins';
 
 const commandsOfStep = (step: RepairStep): RedisCommand[] =>
   step.kind === 'command' ? [...step.commands, ...(step.withPassword ?? [])] : [];

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { readPlainFile } from '../../core/docker/files/files';
+import { readStartup } from '../../core/docker/servers/read-startup';
 import {
   type ConfigDirective,
   canonicalDirectiveName,
@@ -11,11 +12,10 @@ import type { ServerSettings } from '../../core/model/config/server-settings';
 import { REPLICA_COMMANDS, SENTINEL_COMMANDS, WRITE_COMMANDS } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { NodeControl } from '../../core/monitor/roles';
-import { readStartup } from '../../core/startup/read-startup';
 import { readSettings } from '../../topologies/nodes/server-settings';
 import type { NodeStartConfig } from '../../topologies/nodes/start-config';
 import { settleAll } from '../../topologies/nodes/wait';
-import type { EligibleUser, KnownPassword, LoginFacts } from './plans/choose-login';
+import type { EligibleUser, KnownPassword, LoginFacts } from '../repair-plans/choose-login';
 
 /** @param masterName set if the node is a sentinel */
 export type LoginFactsLookup = (node: NodeSnapshot, master: NodeSnapshot, masterName?: string) => LoginFacts;

@@ -5,6 +5,7 @@ import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { readPlainFile } from '../../core/docker/files/files';
+import { readStartup } from '../../core/docker/servers/read-startup';
 import { findMountOf, mountSourcePath } from '../../core/model/config/data-files';
 import { parseDirectives } from '../../core/model/config/directives';
 import { describeWithCause, Failure } from '../../core/model/failure';
@@ -13,9 +14,8 @@ import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { NodeControl } from '../../core/monitor/roles';
-import { readStartup } from '../../core/startup/read-startup';
 import { settleAll } from '../../topologies/nodes/wait';
-import { inspectedMountsOf } from '../evidence/container-evidence';
+import { inspectedMountsOf } from '../evidence/mounts';
 import { passwordsInDirective } from './link-logins';
 
 /** A file that a server may write to, and that is mounted from the engine's host. Contains secrets. */

@@ -9,13 +9,13 @@ import { assertAllSentinelsKnown } from '../../topologies/failover/find-sentinel
 import { assertUnlocked } from '../../topologies/failover/unaccounted';
 import { countKeysInSlots } from '../../topologies/slots/count-keys';
 import { checkWithMigrationNodes, type MigrationNodes } from '../../topologies/slots/migration-node';
-import { findOutdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
-import { mastersIn } from '../findings/roles';
+import { findOutdatedMasters } from '../../topologies/start-stop/prepare-starts';
+import { manualCommandsOf } from '../repair-plans/by-hand';
+import { planRepair } from '../repair-plans/plan-repair';
+import { type RepairPlanResult, type RepairRefusal, refuseRepair } from '../repair-plans/repair-plan';
+import { type KeyCounts, slotsToCount } from '../repair-plans/settle-slots';
+import { mastersIn } from '../roles';
 import { fitPlanToServers } from './fit-to-servers';
-import { manualCommandsOf } from './plans/by-hand';
-import { planRepair } from './plans/plan-repair';
-import { type RepairPlanResult, type RepairRefusal, refuseRepair } from './plans/repair-plan';
-import { type KeyCounts, slotsToCount } from './plans/settle-slots';
 import type { RepairContext } from './repair-context';
 
 /** Slots counted per pipeline. A server answers this many within a few milliseconds. */

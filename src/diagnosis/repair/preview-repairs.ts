@@ -1,10 +1,11 @@
 import type { Application } from '../../core/application';
+import { readStartup } from '../../core/docker/servers/read-startup';
 import { assertFindingsShown } from '../../core/model/conditions';
 import { describeWithCause, Failure, requireExisting, withAdvice } from '../../core/model/failure';
 import type { NextStart } from '../../core/model/observed/next-start';
+import type { Examination } from '../../core/model/rules/examination';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import {
-  type Examination,
   type Finding,
   findingToRepair,
   type RepairableFinding,
@@ -14,16 +15,15 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
-import { readStartup } from '../../core/startup/read-startup';
 import type { FailoverStep } from '../../topologies/failover/failover-plan';
 import { unintendedProblemsIn } from '../findings/repairs/remaining';
-import { adviceWithCommands } from './plans/by-hand';
-import { findingIdOf, findingName } from './plans/finding-name';
-import { type LastingEdit, lastingEdits, withoutOverruledEdits } from './plans/lasting-edits';
-import type { RepairPlan, RepairStrategy } from './plans/repair-plan';
-import { formatStepCommands } from './plans/repair-step';
-import { findingsToRepair } from './plans/rounds';
-import { chooseStrategy, type StrategyChoice, StrategyNeeded, strategiesOf } from './plans/strategy';
+import { adviceWithCommands } from '../repair-plans/by-hand';
+import { findingIdOf, findingName } from '../repair-plans/finding-name';
+import { type LastingEdit, lastingEdits, withoutOverruledEdits } from '../repair-plans/lasting-edits';
+import type { RepairPlan, RepairStrategy } from '../repair-plans/repair-plan';
+import { formatStepCommands } from '../repair-plans/repair-step';
+import { findingsToRepair } from '../repair-plans/rounds';
+import { chooseStrategy, type StrategyChoice, StrategyNeeded, strategiesOf } from '../repair-plans/strategy';
 import { prepareRepair } from './prepare-repair';
 import { readNetworkAddressesEntry } from './present-network';
 

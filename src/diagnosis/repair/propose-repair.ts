@@ -3,7 +3,7 @@ import { describeRepair } from '../../core/model/rules/repair-text';
 import { text } from '../../core/model/text';
 import { stepLines } from '../../topologies/failover/failover-plan';
 import type { Proposal } from '../../topologies/proposal';
-import type { KeyConflictResolver } from './plans/repair-plan';
+import type { KeyConflictResolver } from '../repair-plans/repair-plan';
 import { previewStepsOf, type RepairPreview, type RepairRequest } from './preview-repairs';
 import { type RepairOutcome, runRepairs } from './repair';
 

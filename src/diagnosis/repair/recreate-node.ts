@@ -1,39 +1,28 @@
 import { posix } from 'node:path';
-import { nameBeforeSetAside } from '../../core/docker/containers/container-row';
-import { inspectContainer, removeContainer } from '../../core/docker/containers/containers';
-import { listAllContainers } from '../../core/docker/containers/list-containers';
-import { removeSetAsideContainers } from '../../core/docker/containers/replace-container';
-import { stopServerContainer } from '../../core/docker/containers/stop-server';
+import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { isNotFound } from '../../core/docker/engine-errors';
 import { copyBetweenContainers, putFiles, readContainerFile } from '../../core/docker/files/files';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure, warnOnError } from '../../core/model/failure';
-import { formatCount } from '../../core/model/format';
 import { isWithinPath } from '../../core/model/observed/evidence';
-import { LockLost, NEVER_ABORTED } from '../../core/model/operation-context';
-import { keyCountIn } from '../../core/model/parse/info';
+import { LockLost } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { findNodeByName, requireContainer } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
-import { restoreOldContainer } from '../../topologies/apply/rolling-restart/put-back';
 import { type ReplacementOptions, replaceNode } from '../../topologies/apply/rolling-restart/replace-node';
-import type { Remark, Task } from '../../topologies/nodes/node-handle';
-import { readInfo } from '../../topologies/nodes/node-state';
-import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import type { Task } from '../../topologies/nodes/task';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
 import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
-import { startNodes } from '../../topologies/start-stop/lifecycle';
-import { takeDown } from '../../topologies/start-stop/take-down';
 import { noteRestart } from '../../topologies/temporary-changes/note-changes';
 import {
   describeRefusedSettings,
   describeUndoProblems,
 } from '../../topologies/temporary-changes/undo-changes';
-import { type RecreateStep, recreatedVolumeName, type SettleContainersStep } from './plans/repair-step';
-import { rewriteSentinelFile } from './plans/sentinels';
-import { nodeOfStep, type StepContext } from './repair-context';
+import { type RecreateStep, recreatedVolumeName } from '../repair-plans/repair-step';
+import { rewriteSentinelFile } from '../repair-plans/sentinels';
+import { nodeOfStep } from './repair-context';
 
 const SENTINEL_CONFIG_FILE = 'sentinel.conf';
 
@@ -178,78 +167,4 @@ async function planSentinelFileMove(
     },
     fill: (newId, signal) => putFiles(engine, newId, DATA_DIR, [file], { signal }),
   };
-}
-
-/**
- * Leaves a node whose recreation was interrupted with one container.
- * @throws Failure, Cancelled, and connection errors
- */
-export async function settleInterruptedRecreation(
-  context: StepContext,
-  step: SettleContainersStep,
-): Promise<void> {
-  const { monitor, topology, operation } = context;
-  const engine = await monitor.connect();
-  const node = findNodeByName(topology, step.node.id);
-  const { id, name } = requireContainer(node);
-  if (step.keep === 'new') {
-    await removeSetAsideContainers(engine, name);
-    return;
-  }
-  const remarks: Remark[] = [];
-  const rows = await listAllContainers(engine);
-  const oldContainer = rows.find(({ facts }) => nameBeforeSetAside(facts.name, facts.id) === name)?.facts;
-  const start = async (): Promise<void> => {
-    await restoreOldContainer(
-      engine,
-      oldContainer?.id ?? id,
-      topology.origin === 'created' ? node : undefined,
-      operation,
-    );
-    await waitUntilListed(monitor, node, oldContainer?.id ?? id);
-    remarks.push(
-      ...(await startNodes(monitor, [node.id], { ...operation, signal: NEVER_ABORTED }, { comesBack: true })),
-    );
-    await waitUntilLoaded(monitor, node, oldContainer?.id ?? id);
-  };
-  const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
-    await beforeStop();
-    // Its writes are paused by now.
-    if (keyCountIn(await readInfo(monitor, node, 'keyspace')) > 0)
-      throw new Failure(
-        text('{0} has data of its own now, so its previous container cannot take its place.', node.name),
-      );
-    await stopServerContainer(engine, id);
-    await removeContainer(engine, id, undefined, true);
-  };
-  if (oldContainer)
-    await takeDown(context, [{ node, topology }], { comesBack: true }, { stop, start }, remarks);
-  else await start();
-  const messages = remarks.map(({ what }) => what);
-  if (node.intended !== 'sentinel') {
-    const keys = formatCount(keyCountIn(await readInfo(monitor, node, 'keyspace')));
-    messages.push(text('{0} runs in its previous container again (keys: {1}).', node.name, keys));
-  }
-  context.remarks.push(...messages);
-}
-
-/** A discovered container has to be discovered again. */
-const REDISCOVERY_TIMEOUT_MS = 30_000;
-
-async function waitUntilListed(
-  monitor: Provisioner,
-  { id, name }: NodeSnapshot,
-  containerId: string,
-): Promise<void> {
-  const checkListed = async (): Promise<true | NotYet> => {
-    await monitor.relist();
-    return (
-      monitor.store.findNode(id)?.node.container?.id === containerId || new NotYet(`${name} is not listed`)
-    );
-  };
-  await waitUntil(text('Checking which nodes are stopped'), checkListed, {
-    signal: NEVER_ABORTED,
-    timeoutMs: REDISCOVERY_TIMEOUT_MS,
-    everyMs: 200,
-  });
 }

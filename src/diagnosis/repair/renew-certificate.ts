@@ -4,12 +4,12 @@ import { errorMessage } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { openClient } from '../../core/redis/open-client';
-import { RELOAD_CERTIFICATES_COMMAND } from '../../topologies/create/tls';
 import { targetOf } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { RELOAD_CERTIFICATES_COMMAND } from '../../topologies/server-config/tls';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
 import { issueCertificate } from '../../topologies/tls/topology-certificates';
-import type { RenewCertificatesStep } from './plans/repair-step';
+import type { RenewCertificatesStep } from '../repair-plans/repair-step';
 import { nodeOfStep, type StepContext } from './repair-context';
 import { sendCommands } from './send-commands';
 

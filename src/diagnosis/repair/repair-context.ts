@@ -5,9 +5,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { Diagnoser, Provisioner } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
-import type { WriteBlocks } from '../../topologies/nodes/write-blocks';
-import type { KeyConflictResolver } from './plans/repair-plan';
-import type { RepairStep } from './plans/repair-step';
+import type { WriteBlocks } from '../../topologies/write-pause/write-blocks';
+import type { KeyConflictResolver } from '../repair-plans/repair-plan';
+import type { RepairStep } from '../repair-plans/repair-step';
 
 export interface RepairContext {
   readonly monitor: Provisioner;

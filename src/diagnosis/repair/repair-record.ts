@@ -5,8 +5,8 @@ import { putFiles, readPlainFile } from '../../core/docker/files/files';
 import { debugOnError, isFailure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, runIdOf } from '../../core/model/topology';
-import { plannedSettings } from './plans/planned-settings';
-import type { RepairPlan } from './plans/repair-plan';
+import { plannedSettings } from '../repair-plans/planned-settings';
+import type { RepairPlan } from '../repair-plans/repair-plan';
 
 /**
  * Lists the settings that repairs have changed, each after the run id of its server and the reason. It lies in the container's own layer,

@@ -7,7 +7,8 @@ import {
   withoutNothingChanged,
 } from '../../core/model/failure';
 import type { NextStart } from '../../core/model/observed/next-start';
-import { LockLost, LossRefused, type OperationContext } from '../../core/model/operation-context';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LossRefused } from '../../core/model/refuse-loss';
 import { describeFinishedRepair } from '../../core/model/rules/repair-text';
 import { type Finding, findCurrentFinding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -17,10 +18,8 @@ import { distinctBy, groupBy } from '../../core/model/util/collections';
 import { proposeApply } from '../../topologies/apply/apply';
 import { runOperation } from '../../topologies/run-operation';
 import { type RecheckResult, recheckAfterRepair, unintendedProblemsIn } from '../findings/repairs/remaining';
-import { checkRepair, type RepairFollowUp } from './await-effect';
-import { noChangedFiles, trackMountedFiles } from './mounted-files';
-import { findingName } from './plans/finding-name';
-import type { KeyConflictResolver, RepairOf, RepairPlan } from './plans/repair-plan';
+import { findingName } from '../repair-plans/finding-name';
+import type { KeyConflictResolver, RepairOf, RepairPlan } from '../repair-plans/repair-plan';
 import {
   findingsFingerprint,
   findingsToRepair,
@@ -28,8 +27,10 @@ import {
   isCoveredByPlans,
   mergeRepairs,
   repairMergeKey,
-} from './plans/rounds';
-import { type StrategyChoice, StrategyNeeded } from './plans/strategy';
+} from '../repair-plans/rounds';
+import { type StrategyChoice, StrategyNeeded } from '../repair-plans/strategy';
+import { checkRepair, type RepairFollowUp } from './check-repair';
+import { noChangedFiles, trackMountedFiles } from './mounted-files';
 import { prepareRepair } from './prepare-repair';
 import {
   choiceRemarks,

@@ -1,5 +1,6 @@
 import { Failure, throwIfCancelled } from '../../core/model/failure';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { Login } from '../../core/model/secrets';
 import { eachSlot, intersectSlots } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -24,10 +25,10 @@ import {
 } from '../../topologies/slots/migrate-keys';
 import { type MigrationNode, MigrationNodes, setSlotStates } from '../../topologies/slots/migration-node';
 import { describeRuleLossOfSlot, RULE_LOSS_ADVICE } from '../../topologies/slots/time-series-rules';
+import { type AddressedClusterMember, clusterMasters } from '../repair-plans/cluster';
+import type { KeyConflictChoice } from '../repair-plans/repair-plan';
+import type { ReturnKeysStep } from '../repair-plans/repair-step';
 import { refreshExaminedTopology } from './await-effect';
-import { type AddressedClusterMember, clusterMasters } from './plans/cluster';
-import type { KeyConflictChoice } from './plans/repair-plan';
-import type { ReturnKeysStep } from './plans/repair-step';
 import type { RepairContext, StepContext } from './repair-context';
 
 const KEYS_PER_MIGRATE = 100;

@@ -12,7 +12,8 @@ import {
   throwIfCancelled,
 } from '../../core/model/failure';
 import { isPausedOrCutOff } from '../../core/model/node-presence';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, requireContainer } from '../../core/model/topology';
@@ -21,34 +22,36 @@ import { deepEqual } from '../../core/model/util/deep-equal';
 import { cancelableDelay } from '../../core/wait';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
 import { backUpOverwrittenNodes } from '../../topologies/failover/keep-overwritten';
-import { planPromotions, shardFor } from '../../topologies/failover/plan-failover';
+import { planPromotions } from '../../topologies/failover/plan-failover';
 import { runPromotion } from '../../topologies/failover/promote';
 import { runFailover } from '../../topologies/failover/run-failover';
-import { wrapServerError } from '../../topologies/nodes/node-handle';
-import { WriteBlocks } from '../../topologies/nodes/write-blocks';
+import { releaseHolds } from '../../topologies/holds/release-holds';
+import { wrapServerError } from '../../topologies/nodes/server-errors';
+import { shardFor } from '../../topologies/nodes/shard-roles';
 import { finishAddition, removeAddition } from '../../topologies/scaling/add-nodes';
 import { finishMigration, undoMigration } from '../../topologies/slots/close-migration';
 import { finishCreation } from '../../topologies/start-stop/bring-up';
 import { reconnectNode, restartNodes, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
 import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
-import { releaseHolds } from '../../topologies/start-stop/release-holds';
 import { confirmStarted } from '../../topologies/verify/node-states';
-import { waitForDiscards } from './await-discards';
-import { refreshExaminedTopology, waitForCondition } from './await-effect';
-import { plansIn, type RepairPlan, type RepairPlanResult } from './plans/repair-plan';
+import { WriteBlocks } from '../../topologies/write-pause/write-blocks';
+import { plansIn, type RepairPlan, type RepairPlanResult } from '../repair-plans/repair-plan';
 import {
   formatStepCommands,
   type JoinNetworkStep,
   type PromoteStep,
   type RepairStep,
   writesConfigFile,
-} from './plans/repair-step';
+} from '../repair-plans/repair-step';
+import { waitForDiscards } from './await-discards';
+import { refreshExaminedTopology, waitForCondition } from './await-effect';
 import { prepareRepair } from './prepare-repair';
-import { recreateNode, settleInterruptedRecreation } from './recreate-node';
+import { recreateNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
 import { nodeOfStep, type RepairContext, type RunningRepair, type StepContext } from './repair-context';
 import { returnKeys } from './return-keys';
 import { sendCommands } from './send-commands';
+import { settleInterruptedRecreation } from './settle-node';
 
 /**
  * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in

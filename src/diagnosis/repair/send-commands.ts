@@ -13,19 +13,16 @@ import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import {
-  FOLLOW_NOBODY_COMMAND,
-  PROMOTE_COMMAND,
-  type RedisCommand,
-} from '../../topologies/failover/failover-plan';
-import { retryableFailure } from '../../topologies/nodes/node-handle';
+import { FOLLOW_NOBODY_COMMAND, PROMOTE_COMMAND } from '../../topologies/failover/failover-plan';
+import type { RedisCommand } from '../../topologies/nodes/commands';
+import { retryableFailure } from '../../topologies/nodes/server-errors';
 import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
 import {
   type CommandStep,
   formatRepairCommand,
   PASSWORD_PLACEHOLDER,
   settingChangesOf,
-} from './plans/repair-step';
+} from '../repair-plans/repair-step';
 import type { StepContext } from './repair-context';
 
 /**

@@ -22,7 +22,7 @@ import { findNodeAt, requireContainer } from '../../core/model/topology';
 import type { TopologySource } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import type { InspectedContainer } from '../evidence/container-evidence';
+import type { InspectedContainer } from '../evidence/mounts';
 import { configSection, type NodeConfigFile } from './config-section';
 import {
   clusterSection,

@@ -1,4 +1,3 @@
-import type { ActivityEntry } from '../../core/activity/entry';
 import {
   formatTimeOffset,
   formatTimestamp,
@@ -7,12 +6,13 @@ import {
   type ReportSection,
   type SectionPart,
 } from '../../core/document';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import { publishedAt } from '../../core/model/addresses/addresses';
 import type { QuotedReply, ReadinessCheck } from '../../core/model/checks';
 import { warningTextOf } from '../../core/model/conditions';
 import { shortId } from '../../core/model/format';
 import { describeNode, describeShape } from '../../core/model/health/describe';
-import type { FailoverCondition } from '../../core/model/rules/rule';
+import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
 import { nodeAddressOf } from '../../core/model/topology';

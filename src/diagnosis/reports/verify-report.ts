@@ -5,7 +5,7 @@ import {
   type SectionPart,
 } from '../../core/document';
 import type { ReadinessCheck } from '../../core/model/checks';
-import type { FailoverCondition } from '../../core/model/rules/rule';
+import type { FailoverCondition } from '../../core/model/rules/examination';
 import { type Text, text } from '../../core/model/text';
 import { describeConditionOutcome, failoverOutlook } from '../findings/outlook/failover-outlook';
 

@@ -5,7 +5,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, observedRole } from '../../core/model/topology';
-import { wrapServerError } from '../../topologies/nodes/node-handle';
+import { wrapServerError } from '../../topologies/nodes/server-errors';
 import { settleAll } from '../../topologies/nodes/wait';
 import { type ClusterCheck, type ClusterIncident, isFlush, type RefusedCommand } from './finding';
 import { FindingTally } from './finding-tally';

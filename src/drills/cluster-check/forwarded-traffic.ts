@@ -5,7 +5,7 @@ import {
   printableKey,
 } from '../../core/model/slots/key-names';
 import type { KeyPositionTable } from '../../core/model/slots/key-positions';
-import type { ConnectionListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
+import type { ConnectionListener, ForwardedCommand, ForwardedReply } from '../forwarder/exchange';
 import type { ClusterIncident, CommandSender, RefusedCommand } from './finding';
 import { isHousekeeping } from './server-traffic';
 

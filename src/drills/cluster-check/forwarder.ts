@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
-import { describePortOwner } from '../../core/docker/networks/port-holders';
+import { describePortOwner } from '../../core/docker/containers/port-holders';
 import { assertOnlyListener } from '../../core/docker/networks/ports';
 import { clientEnvironmentOf } from '../../core/model/client-environment';
 import { errorMessage, Failure, requireExisting } from '../../core/model/failure';

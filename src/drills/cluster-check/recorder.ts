@@ -8,12 +8,12 @@ import {
   parseKeyPositions,
   sliceArgs,
 } from '../../core/model/slots/key-positions';
-import { type MonitorEvent, MonitorParser } from '../../core/redis/command-feed';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { openClient } from '../../core/redis/open-client';
 import { ConnectionLost, NoReply, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
+import { type MonitorEvent, MonitorParser } from '../programs/monitor-parser';
 import type { ClusterIncident } from './finding';
 import { ServerTraffic } from './server-traffic';
 

@@ -1,5 +1,5 @@
 import { FAULT_KINDS } from '../faults/faults';
-import { CLIENT_LINGER_DURATION_MS } from '../programs/forwarded/dropped-writes';
+import { CLIENT_LINGER_DURATION_MS } from '../programs/work/dropped-writes';
 import type { DrillPlan } from './plan-drill';
 
 /** A time by which a drill has to have its result. */

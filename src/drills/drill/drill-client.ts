@@ -21,8 +21,9 @@ import { NoRoute, withNetworkRoutesOnly } from '../../core/redis/dial';
 import { ConnectionLost, NoReply, type RedisReply } from '../../core/redis/reply';
 import { isTlsTrustError } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
-import { shardFor } from '../../topologies/failover/plan-failover';
-import { isServerRequestError, targetOf } from '../../topologies/nodes/node-handle';
+import { targetOf } from '../../topologies/nodes/node-handle';
+import { isServerRequestError } from '../../topologies/nodes/server-errors';
+import { shardFor } from '../../topologies/nodes/shard-roles';
 import { FAULT_KINDS } from '../faults/faults';
 import { countPerInterval } from './drill-result';
 

@@ -11,7 +11,7 @@ import { nodeByRef } from '../../topologies/failover/failover-plan';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { faultDisconnects, faultSilences } from '../faults/faults';
 import { ClientConnections, createMasterLookup, DrillWriter, verifyWrites } from './drill-client';
-import { PRE_FAULT_DURATION_MS } from './drill-result';
+import { PRE_FAULT_DURATION_MS } from './drill-phases';
 import type { DrillPlan } from './plan-drill';
 
 /** Clients that can write at all reach this number at once. */

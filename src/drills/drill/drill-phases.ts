@@ -101,3 +101,6 @@ function failoverPhaseEnds(
 
 const inSequence = (phaseEnds: readonly PhaseEnd[]): DrillPhase[] =>
   phaseEnds.map(([toMs, what], i) => ({ fromMs: phaseEnds[i - 1]?.[0] ?? 0, toMs, what }));
+
+/** Counting starts this long before the fault, so that the report shows normal operation too. */
+export const PRE_FAULT_DURATION_MS = 1000;

@@ -24,7 +24,8 @@ import {
   drillLessons,
   isAboutPrograms,
 } from './drill-result';
-import { describeRequests, programsHeadline } from './with-programs/program-figures';
+import { programsHeadline } from './with-programs/program-figures';
+import { describeRequests } from './with-programs/program-run';
 
 /**
  * Reports a drill: how clients were affected, which errors they got, what happened meanwhile, and the lessons from it.

@@ -4,13 +4,11 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
 import { wasObserved } from '../programs/program-impact';
-import { headlineSentences } from './with-programs/program-figures';
+import { PRE_FAULT_DURATION_MS } from './drill-phases';
+import { headlineSentences } from './with-programs/program-run';
 
 /** The length of the interval that one count of writes covers. */
 export const WRITE_COUNT_INTERVAL_MS = 100;
-
-/** Counting starts this long before the fault, so that the report shows normal operation too. */
-export const PRE_FAULT_DURATION_MS = 1000;
 
 /** Three minutes of counts; later writes are not counted. */
 const MAX_COUNTS = 1800;

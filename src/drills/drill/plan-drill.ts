@@ -12,11 +12,12 @@ import { type Persistence, type Shape, sharesNetwork } from '../../core/model/sp
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { masterChosenBySentinels, observedRole, topologyStructure } from '../../core/model/topology';
 import { nodeRef } from '../../topologies/failover/failover-plan';
-import { shardFor, successorIn } from '../../topologies/failover/plan-failover';
-import { failureDetectionMs } from '../../topologies/start-stop/succession';
-import { neighborsOf } from '../faults/fault-kind';
+import { successorIn } from '../../topologies/failover/plan-failover';
+import { shardFor } from '../../topologies/nodes/shard-roles';
+import { failureDetectionMs } from '../../topologies/nodes/succession';
 import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
 import { FAULT_KINDS, faultDisconnects, faultTextsOf } from '../faults/faults';
+import { neighborsOf } from '../faults/requirements';
 
 /** What a drill will do: cause one fault while clients write. */
 export interface DrillPlan {

@@ -8,9 +8,9 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
-import { shardFor } from '../../topologies/failover/plan-failover';
-import { failWith } from '../../topologies/nodes/node-handle';
+import { failWith } from '../../topologies/nodes/server-errors';
 import { readSettings } from '../../topologies/nodes/server-settings';
+import { shardFor } from '../../topologies/nodes/shard-roles';
 
 type NamedNode = Pick<NodeRef, 'id' | 'name'>;
 

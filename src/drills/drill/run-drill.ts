@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startHelperContainer } from '../../core/docker/containers/helper-container';
-import { LABEL } from '../../core/docker/labels';
 import { causedBy, Failure, ignoreErrors, isInstanceOf, throwIfCancelled } from '../../core/model/failure';
 import { formatDuration, shortContainerId } from '../../core/model/format';
 import { allSentinelViews, isBeingDemoted } from '../../core/model/health/node-health';
@@ -13,19 +12,20 @@ import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
-import { shardFor } from '../../topologies/failover/plan-failover';
-import { wrapServerError } from '../../topologies/nodes/node-handle';
+import { LABEL } from '../../core/stored/labels';
+import { wrapServerError } from '../../topologies/nodes/server-errors';
+import { shardFor } from '../../topologies/nodes/shard-roles';
 import type { NotedChanges } from '../../topologies/temporary-changes/note-changes';
 import {
   describeRefusedSettings,
   describeUndoProblems,
   type UndoResult,
 } from '../../topologies/temporary-changes/undo-changes';
-import { FaultVerifier } from '../faults/fault-witness';
 import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
-import { beginFault, continueFault, createDrillRecord, endFault, noteSettings } from '../faults/inject-fault';
 import { DrillClients } from './drill-clients';
 import { EarlyDemotion } from './early-demotion';
+import { FaultVerifier } from './fault-witness';
+import { beginFault, continueFault, createDrillRecord, endFault, noteSettings } from './inject-fault';
 import type { DrillPlan } from './plan-drill';
 import { isSingleServer, planPossibleDrill, TRY_FAILOVER_ADVICE } from './prepare-drill';
 import { readComparedSettings } from './read-drill-settings';

@@ -8,7 +8,9 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import { interruptedDrillsOf } from '../../topologies/find-topologies';
-import { type Remark, type Task, type Work, wrapServerError } from '../../topologies/nodes/node-handle';
+import type { Remark } from '../../topologies/nodes/remark';
+import { wrapServerError } from '../../topologies/nodes/server-errors';
+import type { Task, Work } from '../../topologies/nodes/task';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { runHeal } from '../../topologies/partition/run-heal';
 import { runOperation } from '../../topologies/run-operation';
@@ -19,8 +21,8 @@ import {
   undoLeftoverChanges,
 } from '../../topologies/temporary-changes/undo-left-changes';
 import { FAULT_KINDS } from '../faults/faults';
-import { endFault } from '../faults/inject-fault';
 import { ClientConnections, removeDrillKeys } from './drill-client';
+import { endFault } from './inject-fault';
 
 /** Clusters and sentinels that have lost a master need this long to agree on a new one. */
 const NEW_MASTER_TIMEOUT_MS = 60_000;

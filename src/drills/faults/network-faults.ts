@@ -5,7 +5,8 @@ import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { planPartition } from '../../topologies/partition/plan-partition';
-import { type FaultKind, isOnBuiltInEngine, needsFixedAddress, neighborsOf } from './fault-kind';
+import type { FaultKind } from './fault-kind';
+import { isOnBuiltInEngine, needsFixedAddress, neighborsOf } from './requirements';
 
 /** The processes are suspended while their connections stay open. */
 export const freezeFault: FaultKind = {

@@ -1,7 +1,8 @@
 // The faults that make clients wait for a script.
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { type FaultKind, needsScripts } from './fault-kind';
+import type { FaultKind } from './fault-kind';
+import { needsScripts } from './requirements';
 
 const scriptKilledRemark = (node: string): Text =>
   text(

@@ -1,6 +1,7 @@
 // The faults that end a server’s process.
 import { text } from '../../core/model/text';
-import { type FaultKind, needsSecondCopy } from './fault-kind';
+import type { FaultKind } from './fault-kind';
+import { needsSecondCopy } from './requirements';
 
 export const killFault: FaultKind = {
   words: {

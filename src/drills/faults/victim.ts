@@ -5,8 +5,8 @@ import {
   setProcessLimit,
   unpauseContainer,
 } from '../../core/docker/containers/containers';
-import { startServerContainer } from '../../core/docker/containers/start-server';
 import { disconnectNetworks, reconnectNetworks } from '../../core/docker/networks/networks';
+import { startServerContainer } from '../../core/docker/servers/start-server';
 import { Failure, requireExisting } from '../../core/model/failure';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
@@ -19,8 +19,8 @@ import {
   retryFailedSave,
   trySaving,
   waitUntilNotSaving,
-} from '../../topologies/backup/snapshots/consistent-save';
-import type { Work } from '../../topologies/nodes/node-handle';
+} from '../../topologies/data-files/consistent-save';
+import type { Work } from '../../topologies/nodes/task';
 import { settleAll } from '../../topologies/nodes/wait';
 import { cutOffNodes, removePartition } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';

@@ -5,7 +5,8 @@ import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
 import { NEVER_DUE_SAVE_POINTS } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { type FaultKind, isOnBuiltInEngine, needsMaster, needsSecondCopy } from './fault-kind';
+import type { FaultKind } from './fault-kind';
+import { isOnBuiltInEngine, needsMaster, needsSecondCopy } from './requirements';
 
 const failingWritesRecovery = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   kind: 'none',

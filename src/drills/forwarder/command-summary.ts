@@ -1,5 +1,5 @@
 import { blocksOnlyWithOption, KNOWN_BLOCKING_COMMANDS } from '../../core/model/parse/command-flags';
-import type { ForwardedCommand } from '../programs/exchange';
+import type { ForwardedCommand } from './exchange';
 
 /** Where a command has its first key. A number is its position. */
 type ArgumentLayout =

@@ -1,7 +1,8 @@
 import { ProtocolError, type RespTokenizer } from '../../core/redis/tokenizer';
-import type { ExchangeListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
+import { type CommandBoundsListener, CommandScanner } from './command-scanner';
 import type { CommandSummary } from './command-summary';
-import { type CommandBoundsListener, CommandScanner, ReplyScanner, type RespFrame } from './scanners';
+import type { ExchangeListener, ForwardedCommand, ForwardedReply } from './exchange';
+import { ReplyScanner, type RespFrame } from './scanners';
 
 /** A server goes on reading from a blocked client, so backpressure alone does not bound the unanswered commands. */
 export const MAX_UNANSWERED_COMMANDS = 200_000;

@@ -1,7 +1,8 @@
 import type { Duplex } from 'node:stream';
-import type { ConnectionListener, ForwardedCommand } from '../programs/exchange';
 import { ReplyMatcher } from './conversation';
-import { type AddressTranslation, CommandTranslator, ReplyTranslator } from './translate-addresses';
+import type { ConnectionListener, ForwardedCommand } from './exchange';
+import type { AddressTranslation } from './translate-addresses';
+import { CommandTranslator, ReplyTranslator } from './translators';
 
 const LARGE_CHUNK_BYTES = 16 * 1024;
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
-import type { ConnectionListener, NewConnection } from '../programs/exchange';
+import type { ConnectionListener, NewConnection } from './exchange';
 import { ForwardedConnection } from './forwarded-connection';
 import type { AddressTranslation } from './translate-addresses';
 

@@ -1,6 +1,5 @@
 import { isIPv4 } from 'node:net';
-import type { ForwardedCommand } from '../programs/exchange';
-import type { ReplyMatcher } from './conversation';
+import type { ForwardedCommand } from './exchange';
 
 /** The only address on which the forwarders of nodes listen. */
 export const FORWARDER_HOST = '127.0.0.1';
@@ -37,14 +36,14 @@ const ADDRESS_PATTERN = /(\b\d+\.\d+\.\d+\.\d+|(?<= )(?=:))(:| |,port=|\r\nmaste
 const PORT_FIELD_PATTERN = /^(?:tls-|master-)?port$/;
 
 /** Whether the reply of a data node to this command may list nodes. */
-const listsNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolean =>
+export const listsNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolean =>
   command?.name === 'cluster' || command?.name === 'role' || command?.name === 'info';
 
 /**
  * Replaces the addresses of nodes in one complete frame with those of their forwarders. User data is left alone.
  * @param command the one that the frame answers; undefined for a message
  */
-function translateFrame(
+export function translateFrame(
   frame: Buffer,
   command: Pick<ForwardedCommand, 'name' | 'subcommand'> | undefined,
   { isSentinel, portFor }: AddressTranslation,
@@ -62,13 +61,13 @@ const COMMANDS_WITH_ADDRESS: ReadonlySet<string> = new Set(
 );
 
 /** Whether this command may tell a server to connect to another one. */
-const takesAddress = (name: string): boolean => COMMANDS_WITH_ADDRESS.has(name);
+export const takesAddress = (name: string): boolean => COMMANDS_WITH_ADDRESS.has(name);
 
 /**
  * Replaces the address of a forwarder, which servers cannot reach, with that of its node.
  * @param bytes the complete arguments of a command that {@link takesAddress}
  */
-function translateArguments(bytes: Buffer, { nodeBehind }: AddressTranslation): Buffer {
+export function translateArguments(bytes: Buffer, { nodeBehind }: AddressTranslation): Buffer {
   const args = parseResp(bytes.toString('latin1'));
   const hostIndex = args.findIndex(({ text }) => text === FORWARDER_HOST || text === 'localhost');
   const host = args[hostIndex];
@@ -141,87 +140,4 @@ function parseResp(source: string): RespValue[] {
 function serializeResp({ type, text, items = [] }: RespValue): string {
   if (BULK_TYPES.includes(type)) return `${type}${text.length}\r\n${text}\r\n`;
   return `${type}${text}\r\n${items.map(serializeResp).join('')}`;
-}
-
-const ERROR_BYTE = '-'.charCodeAt(0);
-
-/** Marks the parts of a chunk that are translated, by their positions in it. A part may span several chunks. */
-interface ChunkPartMarker {
-  begin(start: number): void;
-  /** Does nothing unless a part has begun. */
-  end(end: number, translate: (part: Buffer) => Buffer): void;
-}
-
-/** Holds back what may have addresses until it is complete, and translates it. All else passes as it comes. */
-abstract class Translator {
-  /** The beginning of the part that is being held back. */
-  #heldChunks: Buffer[] | undefined;
-
-  constructor(
-    protected readonly matcher: ReplyMatcher,
-    protected readonly translation: AddressTranslation,
-  ) {}
-
-  /** Passes a chunk to the matcher. @param at ms since 1970 @returns the bytes that the other side gets */
-  translate(chunk: Buffer, at: number): Buffer {
-    const output: Buffer[] = [];
-    let consumedUpTo = 0;
-    const consumeUpTo = (end: number): Buffer => {
-      const part = chunk.subarray(consumedUpTo, end);
-      consumedUpTo = end;
-      return part;
-    };
-    this.scan(chunk, at, {
-      begin: (start) => {
-        output.push(consumeUpTo(start));
-        this.#heldChunks = [];
-      },
-      end: (end, translate) => {
-        const heldChunks = this.#heldChunks;
-        this.#heldChunks = undefined;
-        if (heldChunks) output.push(translate(Buffer.concat([...heldChunks, consumeUpTo(end)])));
-      },
-    });
-    if (this.matcher.isStopped && this.#heldChunks) {
-      output.push(...this.#heldChunks);
-      this.#heldChunks = undefined;
-    }
-    if (output.length === 0 && !this.#heldChunks) return chunk;
-    (this.#heldChunks ?? output).push(consumeUpTo(chunk.length));
-    return Buffer.concat(output);
-  }
-
-  protected abstract scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void;
-}
-
-/** Translates the arguments of each command that may name a node. */
-export class CommandTranslator extends Translator {
-  protected scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void {
-    this.matcher.onClientData(chunk, at, {
-      onNameEnd: (end, name) => {
-        if (takesAddress(name)) marker.begin(end);
-      },
-      onCommandEnd: (end) => marker.end(end, (bytes) => translateArguments(bytes, this.translation)),
-    });
-  }
-}
-
-/** Translates each frame of a server that may have addresses. */
-export class ReplyTranslator extends Translator {
-  #isBetweenFrames = true;
-
-  protected scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void {
-    const { matcher, translation } = this;
-    const beginFrame = (start: number): void => {
-      this.#isBetweenFrames = start === chunk.length;
-      if (this.#isBetweenFrames) return;
-      if (translation.isSentinel || chunk[start] === ERROR_BYTE || listsNodes(matcher.oldestCommand))
-        marker.begin(start);
-    };
-    if (this.#isBetweenFrames) beginFrame(0);
-    matcher.onServerData(chunk, at, (end, answeredCommand) => {
-      marker.end(end, (frame) => translateFrame(frame, answeredCommand, translation));
-      beginFrame(end);
-    });
-  }
 }

@@ -1,7 +1,7 @@
 import type { ClientBehavior } from '../../core/model/observed/program-impact';
 import { plainClientName } from '../../core/model/parse/client-list';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { ConnectionListener, ForwardedCommand } from './exchange';
+import type { ConnectionListener, ForwardedCommand } from '../forwarder/exchange';
 import { ArrivalTimes } from './work/arrival-times';
 
 /** Some clients give each connection a name of its own. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActivityEntry, sortTimeOf } from '../../core/activity/entry';
+import { type ActivityEntry, sortTimeOf } from '../../core/model/activity-entry';
 import { debugOnError, warnOnError } from '../../core/model/failure';
 import type { ListedClient } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';

@@ -9,7 +9,6 @@ import type {
   WaitedWork,
   WorkKind,
 } from '../../core/model/observed/program-impact';
-import type { Baseline } from './work/arrival-times';
 
 /** An error that a piece of work did not get before the fault. */
 export interface NewWorkError {
@@ -108,4 +107,15 @@ export interface ProgramEvidence extends ProgramState {
   readonly isLingering: boolean;
   /** Whether it may have written to this master before the fault. */
   wroteTo(node: string): boolean;
+}
+
+/** The rate and timing of regular work before a fault, with which it is compared afterwards. */
+export interface Baseline {
+  readonly perSecond: number;
+  /** After a longer silence, the work counts as stopped. */
+  readonly overdueMs: number;
+  /** Work that comes later than this was held up. */
+  readonly lateMs: number;
+  /** Whether the work comes so often or so evenly that its gaps measure an interruption. */
+  readonly isSteady: boolean;
 }

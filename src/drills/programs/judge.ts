@@ -3,8 +3,8 @@
 import type { ProgramImpact, RefusedCommands, WaitedWork } from '../../core/model/observed/program-impact';
 import { distinctBy } from '../../core/model/util/collections';
 import type { ProgramEvidence, ProgramState, WaitingCommand, WorkEvidence } from './evidence';
-import { isTransientError } from './forwarded/reply-record';
 import { MIN_NOTICEABLE_OUTAGE_MS, programVerdict } from './program-impact';
+import { isTransientError } from './work/reply-record';
 
 /**
  * - `unjudged`: it was too rare, or it came back and has since finished.

@@ -1,7 +1,7 @@
 import { isIPv4 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
-import { describePortOwner } from '../../core/docker/networks/port-holders';
+import { describePortOwner } from '../../core/docker/containers/port-holders';
 import { assertOnlyListener } from '../../core/docker/networks/ports';
 import { isLoopback } from '../../core/model/addresses/addresses';
 import { clientEnvironmentOf } from '../../core/model/client-environment';

@@ -19,18 +19,19 @@ import { ConnectionPool, type NodeConnection } from '../../core/redis/connection
 import { type ServerTarget, withNetworkRoutesOnly } from '../../core/redis/dial';
 import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
 import type { ProgramEvidence } from './evidence';
-import { CommandRecorder, MissingScriptDetector } from './executed-commands';
+import { CommandRecorder } from './executed-commands';
 import { type ProgramPosition, sampledPositions } from './forwarded/program-positions';
 import { judgeProgram } from './judge';
 import { programKey } from './program-identity';
 import { compareImpactsWorstFirst, programName, wasObserved } from './program-impact';
 import { DroppedWriteCollector } from './replaced-masters';
 import { joinAcrossVersions } from './sampled/mixed-versions';
-import type { NodeSample } from './sampled/node-sample';
 import { ProgramLog } from './sampled/program-log';
 import { sampledEvidence, worksSteadily } from './sampled/sampled-evidence';
 import type { ObservationPeriod } from './sampled/sampled-workloads';
 import { withoutNodeConnections } from './sampled/unnamed-nodes';
+import { MissingScriptDetector } from './script-callers';
+import type { NodeSample } from './work/node-sample';
 
 /** The time between two samples of a node. */
 const SAMPLE_INTERVAL_MS = 250;

@@ -8,7 +8,7 @@ import {
   optional,
   recordWithValues,
 } from '../../core/model/util/guards';
-import { IDENTITY_GUARDS } from '../../core/stored/activity';
+import { IDENTITY_GUARDS } from '../../core/stored/program-reports';
 import { bullQueueOf } from './bullmq';
 
 /** A program that is connected now, or was until a failure. */

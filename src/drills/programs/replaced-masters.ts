@@ -2,13 +2,13 @@ import { errorMessage, warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { parseWriteCommands } from '../../core/model/parse/command-flags';
 import { isSentinelHello } from '../../core/model/parse/monitor';
-import { CommandFeed } from '../../core/redis/command-feed';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
-import { CLOSE_DETECTION_DELAY_MS, type DroppedWrites, WriteTally } from './forwarded/dropped-writes';
-import type { NodeSample } from './sampled/node-sample';
+import { CommandFeed } from './command-feed';
 import type { StaleMasterWork } from './sampled/program-log';
 import type { MasterSuccession } from './succession';
+import { CLOSE_DETECTION_DELAY_MS, type DroppedWrites, WriteTally } from './work/dropped-writes';
+import type { NodeSample } from './work/node-sample';
 
 /** Collects the writes that masters accept after they have been replaced. */
 export class DroppedWriteCollector {

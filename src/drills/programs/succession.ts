@@ -1,4 +1,4 @@
-import type { NodeSample } from './sampled/node-sample';
+import type { NodeSample } from './work/node-sample';
 
 interface MasterReplacement {
   /** When the replica that replaced it was first seen as master, ms since 1970. */

@@ -1,11 +1,12 @@
 import { isLocalhost } from '../../core/model/addresses/addresses';
 import { peersOf, selfPeer } from '../../core/model/cluster-facts';
-import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, findNodeAt, hostOf } from '../../core/model/topology';
 import { onlyItem } from '../../core/model/util/collections';
-import { subcommandNames, toAscii } from './command-line';
+import { subcommandNames } from './command-line';
+import { toAscii } from './full-width';
+import { isCommand } from './typed-command';
 
 /** A node's address in the form that commands take. */
 export const addressArgsOf = (node: NodeSnapshot): string => `${hostOf(node) ?? node.name} ${node.port}`;

@@ -1,9 +1,9 @@
 import { clusterViewOf } from '../../core/model/cluster-facts';
-import { decodeUtf8 } from '../../core/model/parse/typed-command';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, nodeAddressOf, runIdOf } from '../../core/model/topology';
 import { clusterIdOf } from './addresses';
 import { splitCommandLine } from './command-line';
+import { decodeUtf8 } from './typed-command';
 
 /**
  * A piece of a reply, and the node name or decoded text to show after it. The pieces together are the printed reply.

@@ -1,5 +1,5 @@
 import { isText, type Text } from '../../core/model/text';
-import type { EvidenceMark } from '../exercises/goals/evidence';
+import type { EvidenceMark } from '../goals/evidence';
 
 /** A command and its result. It contains no passwords. Nodes are given by name. */
 export interface ConsoleEntry {

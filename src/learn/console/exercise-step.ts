@@ -24,17 +24,18 @@ import {
   sentinelViewsOf,
   votingMasters,
 } from '../../core/model/topology';
-import { allotSlots } from '../../topologies/create/cluster-config';
-import { nodeRef, type RedisCommand, replicaOfCommand } from '../../topologies/failover/failover-plan';
-import { mastersWithoutOwnKey } from '../exercises/goals/copied-keys';
+import { nodeRef, replicaOfCommand } from '../../topologies/failover/failover-plan';
+import type { RedisCommand } from '../../topologies/nodes/commands';
+import { allotSlots } from '../../topologies/server-config/cluster-config';
+import { mastersWithoutOwnKey } from '../goals/copied-keys';
 import {
   directReplicasOf,
   EXERCISE_MASTER_COUNT,
   EXERCISE_SENTINEL_SETTINGS,
   MIN_SLOTS_PER_MASTER,
-} from '../exercises/goals/nodes';
-import { isStepReached } from '../exercises/goals/progress';
-import { findFailedMaster, hasShortDownAfter } from '../exercises/goals/sentinel-goals';
+} from '../goals/nodes';
+import { isStepReached } from '../goals/progress';
+import { findFailedMaster, hasShortDownAfter } from '../goals/sentinel-goals';
 
 /** Something to do on a node: start it, or type a command into its terminal. */
 export type StepAction =

@@ -1,6 +1,5 @@
 import { clusterViewOf, knowsPeer, ownSlots } from '../../core/model/cluster-facts';
 import { currentBuiltInStep, EXERCISE_MASTER_NAME, hidesFindings } from '../../core/model/exercise-steps';
-import { isCommand } from '../../core/model/parse/typed-command';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import { slotOwners } from '../../core/model/slots/slot-owners';
@@ -18,7 +17,7 @@ import {
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { closestWord } from '../../core/model/util/closest-word';
-import { monitorsAsExerciseAsks } from '../exercises/goals/sentinel-goals';
+import { monitorsAsExerciseAsks } from '../goals/sentinel-goals';
 import {
   addressArgsOf,
   clusterIdOf,
@@ -27,11 +26,13 @@ import {
   hostArgIndex,
   parseConsoleRedirection,
 } from './addresses';
-import { joinCommandLine, type TypedCommand, toAscii } from './command-line';
+import { joinCommandLine, type TypedCommand } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
 import { type ConsoleNote, warningNote } from './entry';
+import { toAscii } from './full-width';
 import { asSentinelSet, parseSlotRangeCommand } from './rewrite';
 import { isMistakenCommand, withoutMistakenSuggestion } from './suggestions';
+import { isCommand } from './typed-command';
 
 /** A command that a server has rejected, without its passwords. */
 export interface RejectedCommand extends TypedCommand {

@@ -8,7 +8,6 @@ import {
 } from '../../core/model/cluster-facts';
 import { currentBuiltInStep, EXERCISE_MASTER_NAME, hidesFindings } from '../../core/model/exercise-steps';
 import { isInReplicationLoop } from '../../core/model/health/replica-chains';
-import { hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { majorityOf } from '../../core/model/sizes';
 import { countSlots, SLOT_COUNT } from '../../core/model/slot-ranges';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -24,11 +23,12 @@ import {
   sentinelNodes,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import { EXERCISE_SENTINEL_SETTINGS } from '../exercises/goals/nodes';
+import { EXERCISE_SENTINEL_SETTINGS } from '../goals/nodes';
 import { addressArgsOf, describeNotConnected, explainWrongAddress, findNodeByClusterId } from './addresses';
 import { joinCommandLine, type TypedCommand } from './command-line';
 import { type ConsoleNote, infoNote, warningNote } from './entry';
 import { withoutMistakenSuggestion } from './suggestions';
+import { hasOption, isCommand } from './typed-command';
 
 /** The effect that a command has had so far. */
 export interface CommandEffect {

@@ -1,7 +1,7 @@
 import { distance } from 'fastest-levenshtein';
 import { isSecretName, MASK, maskArguments, maskSecrets } from '../../core/model/mask';
-import { decodeUtf8, isCommand, type TypedReply } from '../../core/model/parse/typed-command';
 import { joinCommandLine, splitCommandLine } from './command-line';
+import { decodeUtf8, isCommand, type TypedReply } from './typed-command';
 
 /** A typed line as it may be shown and stored. */
 export interface MaskedLine {

@@ -2,7 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { requireExisting, warnOnError } from '../../core/model/failure';
 import { OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
 import { parseInfo } from '../../core/model/parse/info';
-import { decodeUtf8 } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, rootMaster } from '../../core/model/topology';
@@ -13,6 +12,7 @@ import type { TypedCommand } from './command-line';
 import { findCommand, type ListedCommand, parseCommandList } from './command-list';
 import { type ConsoleNote, type KeyPathStop, warningNote } from './entry';
 import { effectCheckFor, needsGossipFirst } from './follow-up';
+import { decodeUtf8 } from './typed-command';
 
 /** How long a replica gets to catch up with a command. */
 const CATCH_UP_TIMEOUT_MS = 1000;

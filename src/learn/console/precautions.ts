@@ -1,10 +1,10 @@
 import { selfPeer } from '../../core/model/cluster-facts';
-import { hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { type Text, text } from '../../core/model/text';
 import { findNodeAt, keyCountOf, observedRole, replicationOf } from '../../core/model/topology';
-import { whyFollowingLosesData } from '../../diagnosis/repair/plans/discarded-data';
+import { whyFollowingLosesData } from '../../diagnosis/repair-plans/discarded-data';
 import { subcommandNames, type TypedCommand } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
+import { hasOption, isCommand } from './typed-command';
 
 /** Why a command belongs in a terminal; undefined if the console can run it. */
 export function whyNeedsTerminal(args: readonly string[]): Text | undefined {

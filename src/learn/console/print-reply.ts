@@ -1,6 +1,6 @@
-import { decodeUtf8, isCommand, type TypedReply } from '../../core/model/parse/typed-command';
 import { stripControlChars } from '../../core/model/quoting';
 import { subcommandNames } from './command-line';
+import { decodeUtf8, isCommand, type TypedReply } from './typed-command';
 
 /** Commands whose reply redis-cli prints without quotes or escapes. */
 const PLAIN_TEXT_COMMANDS = [

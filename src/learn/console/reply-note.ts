@@ -1,10 +1,10 @@
-import { isCommand } from '../../core/model/parse/typed-command';
 import { text } from '../../core/model/text';
 import { keyCountOf, observedRole, rootMaster } from '../../core/model/topology';
 import { readableText } from './annotate';
 import type { TypedCommand } from './command-line';
 import { type ConsoleNote, infoNote } from './entry';
 import { explainUnknownMasterName } from './explain-error';
+import { isCommand } from './typed-command';
 
 /** Returns a note with what a successful reply leaves unsaid; undefined if nothing. */
 export function noteOnReply(typed: TypedCommand, reply: readonly string[]): ConsoleNote | undefined {

@@ -1,6 +1,6 @@
 /** Commands in the forms that only a shell or a configuration file understands. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
+import { isCommand } from './typed-command';
 
 /** `sentinel down-after-milliseconds NAME 5000` of sentinel.conf as a command; undefined for other lines. */
 export function asSentinelSet(args: readonly string[]): string[] | undefined {

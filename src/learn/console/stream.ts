@@ -1,16 +1,16 @@
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import { MASK, maskSecrets } from '../../core/model/mask';
 import { OWN_CLIENT_NAME } from '../../core/model/parse/client-list';
-import { isCommand } from '../../core/model/parse/typed-command';
 import { text } from '../../core/model/text';
-import type { ConsoleConnection } from '../../core/redis/console-connection';
 import { ConnectionLost } from '../../core/redis/reply';
-import type { ParsedReply } from '../../core/redis/reply-reader';
-import type { ConsoleTranscript } from '../exercises/transcript';
 import type { TypedCommand } from './command-line';
+import type { ConsoleConnection } from './console-connection';
 import { type ConsoleEntry, type ConsoleNote, infoNote, warningNote } from './entry';
 import { type MaskedLine, maskReply } from './hide-passwords';
 import { formatReply } from './print-reply';
+import type { ParsedReply } from './reply-reader';
+import type { ConsoleTranscript } from './transcript';
+import { isCommand } from './typed-command';
 
 /** Messages within this interval reach the dashboard together. */
 const UPDATE_INTERVAL_MS = 200;

@@ -1,6 +1,5 @@
 import { knowsPeer, ownSlots } from '../../core/model/cluster-facts';
 import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../../core/model/exercise-steps';
-import { decodeUtf8, hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { countSlots, intersectSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
@@ -17,11 +16,12 @@ import {
   EXERCISE_MASTER_COUNT,
   EXERCISE_SENTINEL_SETTINGS,
   MIN_SLOTS_PER_MASTER,
-} from '../exercises/goals/nodes';
+} from '../goals/nodes';
 import { findNodeByClusterId } from './addresses';
 import { splitCommandLine, subcommandNames, type TypedCommand } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
 import type { ConsoleNote } from './entry';
+import { decodeUtf8, hasOption, isCommand } from './typed-command';
 
 const MASTER_NAME_SUBCOMMANDS =
   'SET REMOVE MASTER REPLICAS SLAVES SENTINELS CKQUORUM FAILOVER GET-MASTER-ADDR-BY-NAME';

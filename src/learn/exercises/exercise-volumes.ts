@@ -7,8 +7,8 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { exercisesIn, writeExercise } from '../../core/monitor/listing/exercise-records';
 import type { Diagnoser, TopologySource } from '../../core/monitor/roles';
 import type { Store } from '../../core/monitor/store';
-import { awaitsDiagnosis } from './goals/progress';
-import { flushTranscripts, type TranscriptMonitor } from './transcript';
+import { flushTranscripts, type TranscriptMonitor } from '../console/transcript';
+import { awaitsDiagnosis } from '../goals/progress';
 
 interface LiveExercise {
   readonly topology: TopologySnapshot;

@@ -13,9 +13,9 @@ import { dockerRunLines } from '../../topologies/export/docker-run';
 import { queryTopology } from '../../topologies/find-topologies';
 import { readServerVersion } from '../../topologies/servers/inspect-image';
 import type { ConsoleEntry } from '../console/entry';
-import { collectExerciseEvidence } from './exercise-evidence';
-import { type NodeLayout, nodeLayoutsOf } from './goals/layout';
-import { transcriptOf } from './transcript';
+import { transcriptOf } from '../console/transcript';
+import { type NodeLayout, nodeLayoutsOf } from '../goals/layout';
+import { collectExerciseEvidence } from './runner/exercise-evidence';
 
 /** A learner's work in one exercise, as plain data. */
 export interface ExerciseWork extends ExerciseAttempt {

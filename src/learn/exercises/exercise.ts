@@ -17,9 +17,9 @@ import { nodeSpecs } from '../../topologies/create/plan-topology';
 import { removeTopology } from '../../topologies/removal/remove-topology';
 import { runOperation } from '../../topologies/run-operation';
 import { specFromFields } from '../../topologies/topology-file/topology-fields';
-import { collectExerciseEvidence } from './exercise-evidence';
 import { WIRING_PLANS } from './plan-of';
 import { ExerciseActionRunner } from './runner/actions';
+import { collectExerciseEvidence } from './runner/exercise-evidence';
 import { addExerciseNote } from './runner/runner';
 
 /** @param image counts only if the plan names none @throws Failure */

@@ -1,16 +1,18 @@
 import { type BuiltInStepId, currentBuiltInStep } from '../../core/model/exercise-steps';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
-import { whyFollowingLosesData } from '../../diagnosis/repair/plans/discarded-data';
-import { type Task, wrapServerError } from '../../topologies/nodes/node-handle';
+import { whyFollowingLosesData } from '../../diagnosis/repair-plans/discarded-data';
+import { wrapServerError } from '../../topologies/nodes/server-errors';
+import type { Task } from '../../topologies/nodes/task';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
 import { joinCommandLine } from '../console/command-line';
 import { planExerciseStep, type StepAction } from '../console/exercise-step';
-import { findShortcomings } from './goals/progress';
-import { transcriptOf } from './transcript';
+import { transcriptOf } from '../console/transcript';
+import { findShortcomings } from '../goals/progress';
 
 /** Enough for a failover after a split vote. */
 const STEP_TIMEOUT_MS = 90_000;

@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Application } from '../../core/application';
 import type { Engine } from '../../core/docker/engine';
-import { LABEL } from '../../core/docker/labels';
 import { createVolume, listVolumesWithLabel, removeVolume } from '../../core/docker/volumes/volumes';
 import {
   type ExercisePlan,
@@ -16,14 +15,15 @@ import { Failure } from '../../core/model/failure';
 import { render, text } from '../../core/model/text';
 import { ensureListed } from '../../core/monitor/known-topologies';
 import { isExerciseAttempt } from '../../core/stored/exercise-records';
+import { LABEL } from '../../core/stored/labels';
 import { packRecords, unpackRecords } from '../../core/stored/records';
 import { isConsoleEntry } from '../console/entry';
+import { packTranscript } from '../console/transcript';
+import { isLayout } from '../goals/layout';
 import { COURSE } from './course';
 import { listExercises } from './exercise-volumes';
 import { type ExerciseInProgress, type ExerciseWork, readExerciseWork } from './exercise-work';
-import { isLayout } from './goals/layout';
 import { exercisePlanOf } from './plan-of';
-import { packTranscript } from './transcript';
 
 /** A learner waits for the next exercise meanwhile. Only a diagnosis of something unsettled takes longer. */
 const DIAGNOSIS_TIMEOUT_MS = 1500;

@@ -5,8 +5,8 @@ import { describeWithCause, Failure, requireExisting } from '../../core/model/fa
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
+import { isStepReached } from '../goals/progress';
 import { discardExercise, startExercise } from './exercise';
-import { isStepReached } from './goals/progress';
 import { exerciseTextOf } from './plan-of';
 import { UnexpectedReply } from './runner/actions';
 import { runExerciseChecks } from './runner/checks';

@@ -2,7 +2,7 @@
 
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { dataNodes, masterChosenBySentinels, observedRole } from '../../core/model/topology';
-import { hasFailedOver } from '../exercises/goals/evidence';
+import { hasFailedOver } from '../goals/evidence';
 import { type Alias, DEFAULT_REDIS_PORT, splitAlias } from './aliases';
 import type { TutorialRole } from './headings';
 import type { TutorialInterruption } from './interruptions';

@@ -1,5 +1,4 @@
 import { ownSlots } from '../../core/model/cluster-facts';
-import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { sentinelNodes, sentinelViewsOf } from '../../core/model/topology';
@@ -13,6 +12,7 @@ import {
 } from '../console/cluster-tool-command';
 import { findCommand } from '../console/command-list';
 import { maskLine } from '../console/hide-passwords';
+import { isCommand } from '../console/typed-command';
 import type { MatchedPaste } from './paste-setting';
 import { mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { matchesArity } from './split-comment';

@@ -1,6 +1,6 @@
 /** Finds where a text stops or starts a server. The run pauses there, and nothing is done unless the user asks for it. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
+import { isCommand } from '../console/typed-command';
 import { type Alias, addressAlias } from './aliases';
 import { WIRING_PATTERN } from './line-patterns';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';

@@ -1,6 +1,6 @@
 /** Patterns for the lines of a tutorial. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
+import { isCommand } from '../console/typed-command';
 import { type Alias, addressAlias, isContainerId } from './aliases';
 import type { TutorialRole } from './headings';
 import { isTooLarge, splitPastedLines } from './lines';

@@ -1,9 +1,9 @@
 /** Tells a sentence that begins with the name of a command from that command. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
 import { parseClusterToolLine } from '../console/cluster-tool-command';
-import { withAsciiSyntax } from '../console/command-line';
 import { findCommand, type ListedCommand } from '../console/command-list';
+import { withAsciiSyntax } from '../console/full-width';
+import { isCommand } from '../console/typed-command';
 import { DIRECTIVE_PATTERN, PROSE_PATTERN, SENTINEL_COMMAND_PATTERN } from './line-patterns';
 import { matchesArity, splitComment, TRAILING_REMARK_PATTERN } from './split-comment';
 

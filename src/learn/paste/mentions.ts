@@ -1,7 +1,7 @@
-import { isCommand } from '../../core/model/parse/typed-command';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nodeIdArgIndex } from '../console/addresses';
 import { parseClusterToolLine, replaceNodeIds } from '../console/cluster-tool-command';
+import { isCommand } from '../console/typed-command';
 import { type Alias, type AliasFact, aliasOfAddress, isNodeId, isUnparsedAlias, splitAlias } from './aliases';
 import { PASTE_LIMITS } from './lines';
 import type { AliasMention } from './match-servers';

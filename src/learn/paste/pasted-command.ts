@@ -1,4 +1,4 @@
-import { isCommand } from '../../core/model/parse/typed-command';
+import { isCommand } from '../console/typed-command';
 import { type Alias, addressAlias } from './aliases';
 import type { ConfigFileOrigin } from './config-file';
 import type { TutorialRole } from './headings';

@@ -1,14 +1,15 @@
 import { containerHealth } from '../../core/model/health/node-health';
-import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, dataNodes, sentinelNodes } from '../../core/model/topology';
 import { parseClusterToolLine } from '../console/cluster-tool-command';
 import { joinCommandLine } from '../console/command-line';
 import { asSentinelConfig, asSentinelSet } from '../console/rewrite';
+import { isCommand } from '../console/typed-command';
 import { rematchAfterFailover } from './after-failover';
 import { type Alias, aliasLabel, isNodeId, isUnnamedAlias } from './aliases';
 import { commandHasPassword, PasteCautions } from './cautions';
+import { type CommandPlacement, placeReplicaOfLines } from './configured-replicas';
 import { takesServerDown } from './interruptions';
 import { PASTE_LIMITS } from './lines';
 import { type AliasMention, matchServers, type NodeNameByAlias, type TutorialServer } from './match-servers';
@@ -17,7 +18,7 @@ import type { Paste } from './paste';
 import { type MatchedPaste, type PasteContext, type PasteProgress, toMatchedPaste } from './paste-setting';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { findNextPause, findRoleMismatchPause, type PastePause } from './pauses';
-import { type CommandPlacement, PlannedRoles, placeReplicaOfLines } from './planned-links';
+import { PlannedRoles } from './planned-links';
 import {
   chooseNodeMessage,
   createMasterNameMapper,

@@ -1,6 +1,7 @@
 /** Tells what kind a line is, and hands it to the reader for that kind. */
 
-import { joinCommandLine, withAsciiSyntax } from '../console/command-line';
+import { joinCommandLine } from '../console/command-line';
+import { withAsciiSyntax } from '../console/full-width';
 import { unnamedAlias } from './aliases';
 import { headingAlias, mentionsServer } from './headings';
 import { interruptionsInProse } from './interruptions';

@@ -11,12 +11,13 @@ import type { LeftOutLine, Paste } from './paste';
 import { masterNamedBy, type PastedCommand } from './pasted-command';
 import { readPastedLine } from './read-line';
 import { readComposeService } from './read-shell-lines';
-import { type PasteReaderState, variablesIn } from './reading';
+import type { PasteReaderState } from './reading';
 import { placeSentinelFiles } from './sentinel-files';
 import { flattenService } from './server-start';
 import { countWordsInRanges } from './shell-line';
 import { TutorialTranscript } from './transcript';
 import { findSharedAliases, placeUnnamedCommands } from './unnamed-servers';
+import { variablesIn } from './variables';
 
 const TOO_LARGE_PASTE: Paste = {
   commands: [],

@@ -1,13 +1,14 @@
 /** Reads the lines that are written for Redis itself: behind its prompt, without one, or in a configuration file. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
-import { withAsciiSyntax } from '../console/command-line';
+import { withAsciiSyntax } from '../console/full-width';
+import { isCommand } from '../console/typed-command';
 import type { CommandLocation } from './author-session';
 import { COMMAND_DIRECTIVE_PATTERN, COMMENT_PATTERN } from './line-patterns';
 import { looksLikeCommand, soundsLikeProse } from './looks-like-command';
 import type { PastedCommand } from './pasted-command';
-import { type HereDocument, type LeftOutReason, type PasteReaderState, substituteVariables } from './reading';
+import type { HereDocument, LeftOutReason, PasteReaderState } from './reading';
 import { splitComment, TRAILING_REMARK_PATTERN } from './split-comment';
+import { substituteVariables } from './variables';
 
 /** A line of a here-document, which is either for redis-cli or the content of a file. */
 export function readHereDocumentLine(

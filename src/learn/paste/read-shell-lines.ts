@@ -1,20 +1,16 @@
 /** Follows the lines that are written for a shell: where they take the author, and which servers they start. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
 import { clusterToolArgs } from '../console/cluster-tool-command';
-import { joinCommandLine, withAsciiSyntax } from '../console/command-line';
+import { joinCommandLine } from '../console/command-line';
+import { withAsciiSyntax } from '../console/full-width';
+import { isCommand } from '../console/typed-command';
 import { type Alias, addressAlias, DEFAULT_REDIS_PORT } from './aliases';
 import { interruptionsInProse, interruptionsInShell } from './interruptions';
 import { LOOP_START } from './line-patterns';
 import type { ComposeService } from './lines';
 import type { PastedCommand } from './pasted-command';
 import { isRedisTrib, parsePastedClusterTool } from './read-tool';
-import {
-  type LeftOutReason,
-  type PasteReaderState,
-  resolveAddressWord,
-  substituteVariables,
-} from './reading';
+import type { LeftOutReason, PasteReaderState } from './reading';
 import {
   flattenService,
   readServerStart,
@@ -35,6 +31,7 @@ import {
   type ShellDialect,
   splitShellLine,
 } from './shell-line';
+import { resolveAddressWord, substituteVariables } from './variables';
 
 interface ShellLineContext {
   readonly machine?: string | undefined;

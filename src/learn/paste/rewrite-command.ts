@@ -1,13 +1,13 @@
 /** Replaces the tutorial's addresses, ids and names in a command with ours. */
 
 import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../../core/model/exercise-steps';
-import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, sentinelViewsOf } from '../../core/model/topology';
 import { addressArgsOf, clusterIdOf, hostArgIndex, nodeIdArgIndex } from '../console/addresses';
 import { type ClusterToolCall, clusterToolArgs, replaceNodeIds } from '../console/cluster-tool-command';
 import { asSentinelConfig, asSentinelSet, parseSlotRangeCommand } from '../console/rewrite';
+import { isCommand } from '../console/typed-command';
 import { type Alias, addressAlias, aliasLabel, aliasOfAddress } from './aliases';
 import type { MatchedPaste } from './paste-setting';
 import type { PastedCommand } from './pasted-command';

@@ -1,6 +1,6 @@
 /** Tells the files of several sentinels from one file for all of them. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
+import { isCommand } from '../console/typed-command';
 import { type Alias, DEFAULT_SENTINEL_PORT, splitAlias } from './aliases';
 import type { ConfigFileOrigin } from './config-file';
 import type { PastedCommand } from './pasted-command';

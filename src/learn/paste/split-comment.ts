@@ -1,6 +1,6 @@
-import { decodeUtf8 } from '../../core/model/parse/typed-command';
 import { splitCommandLine } from '../console/command-line';
 import { findCommand, type ListedCommand } from '../console/command-list';
+import { decodeUtf8 } from '../console/typed-command';
 
 export function matchesArity({ arity }: ListedCommand, { length }: readonly string[]): boolean {
   // A line with an unclosed quote, such as `SET a "b`, yields no words. It gets its own error, not one about arity.

@@ -1,9 +1,9 @@
 /** Deals with the commands whose server the text does not name. In a text about several, `127.0.0.1:6379` is each in turn. */
 
-import { isCommand } from '../../core/model/parse/typed-command';
 import { groupBy } from '../../core/model/util/collections';
 import { hostArgIndex } from '../console/addresses';
 import { parseClusterToolLine } from '../console/cluster-tool-command';
+import { isCommand } from '../console/typed-command';
 import {
   type Alias,
   type AliasFact,

@@ -1,6 +1,6 @@
 import type { BuiltInStepId } from '../../core/model/exercise-steps';
 import { type ConsoleEntry, hasEntrySucceeded } from '../console/entry';
-import type { NodeLayout } from '../exercises/goals/layout';
+import type { NodeLayout } from '../goals/layout';
 
 /** The step that a command counts for, and with which outcome. The commands after it decide that. */
 export interface CommandCredit {

@@ -1,7 +1,7 @@
 import { type DiagramBox, formatTimestamp, notePart, type SectionPart } from '../../core/document';
 import { type Text, text } from '../../core/model/text';
 import type { ConsoleEntry } from '../console/entry';
-import { isLayout, type NodeLayout } from '../exercises/goals/layout';
+import { isLayout, type NodeLayout } from '../goals/layout';
 
 interface FinalLayout {
   readonly nodes: readonly NodeLayout[];

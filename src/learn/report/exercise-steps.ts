@@ -3,8 +3,8 @@ import type { BuiltInStepId } from '../../core/model/exercise-steps';
 import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { type ConsoleEntry, hasEntrySucceeded, promptOf } from '../console/entry';
-import { REPLICATION_FIELDS } from '../exercises/goals/evidence';
-import type { NodeLayout } from '../exercises/goals/layout';
+import { REPLICATION_FIELDS } from '../goals/evidence';
+import type { NodeLayout } from '../goals/layout';
 import { type CommandCredit, creditCommands, isReadOnlyRefusal } from './exercise-credit';
 
 /** How a report shows that a step was done. */

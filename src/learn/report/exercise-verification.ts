@@ -1,10 +1,10 @@
 import { formatTimestamp, notePart, type ReportCell, type SectionPart } from '../../core/document';
-import { parseLog } from '../../core/logs/parse-log';
+import { parseLog } from '../../core/model/parse/parse-log';
 import type { Shape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import type { ConsoleEntry } from '../console/entry';
-import { EVIDENCE_IDS_BY_SHAPE, type EvidenceId, latestEvidenceEntries } from '../exercises/goals/evidence';
-import { isLayout } from '../exercises/goals/layout';
+import { EVIDENCE_IDS_BY_SHAPE, type EvidenceId, latestEvidenceEntries } from '../goals/evidence';
+import { isLayout } from '../goals/layout';
 import { quoteEntry } from './exercise-steps';
 
 /** `interpretation` is shown only for replies that were collected. `isWide`: the lines are too long for columns. */

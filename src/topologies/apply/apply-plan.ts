@@ -4,8 +4,8 @@ import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { PORT_FIELDS, type Spec } from '../../core/model/spec';
 import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
-import type { RestartChange } from './rolling-restart/restart-plan';
-import type { SettingValues, WantedSetting } from './settings';
+import type { RestartChange, SettingValues } from '../servers/node-change';
+import type { WantedSetting } from './settings';
 import type { ApplyGoal } from './wanted-spec';
 
 /** A field that is not as wanted. */

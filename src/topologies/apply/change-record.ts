@@ -1,5 +1,4 @@
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
-import { LABEL } from '../../core/docker/labels';
 import { writeAppliedRecord } from '../../core/docker/records/applied-records';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { warnOnError } from '../../core/model/failure';
@@ -7,6 +6,7 @@ import type { UnfinishedChange } from '../../core/model/observed/unfinished-chan
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import type { NodeControl } from '../../core/monitor/roles';
+import { LABEL } from '../../core/stored/labels';
 import type { ApplyPlan } from './apply-plan';
 
 /** Keeps on the engine how far a change has got, so that another process can finish it. Methods throw Failure. */

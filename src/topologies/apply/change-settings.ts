@@ -1,22 +1,19 @@
 import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import {
-  LockLost,
-  NEVER_ABORTED,
-  type OperationContext,
-  refuseLoss,
-} from '../../core/model/operation-context';
+import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { SNAPSHOT_WRITE_TIMEOUT_MS } from '../backup/snapshots/consistent-save';
-import { waitUntilPersisted } from '../backup/snapshots/data-files';
-import { sendAll } from '../compare-data/keyspace';
-import { REWRITE_COMMAND } from '../failover/failover-plan';
+import { SNAPSHOT_WRITE_TIMEOUT_MS } from '../data-files/consistent-save';
+import { waitUntilPersisted } from '../data-files/data-files';
+import { REWRITE_COMMAND } from '../nodes/commands';
+import { sendAll } from '../nodes/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
-import { readMemory } from '../nodes/node-state';
+import { readMemory } from '../nodes/read-memory';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import type { SettingValues } from '../servers/node-change';
 import { readConfigValues } from '../servers/node-config';
 import { readMonitorOptions } from './read-settings';
-import { AVOID_MEMORY_LOSS, describeMemoryLoss, isLowerMemoryLimit, type SettingValues } from './settings';
+import { AVOID_MEMORY_LOSS, describeMemoryLoss, isLowerMemoryLimit } from './settings';
 
 /** A node did not take a setting, and all nodes have their previous values again. */
 export class SettingsRestored extends Failure {}

@@ -6,12 +6,12 @@ import { type Text, text } from '../../core/model/text';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { findDataMasters } from '../backup/data-masters';
-import { REWRITE_COMMAND } from '../failover/failover-plan';
-import { wrapServerError } from '../nodes/node-handle';
+import { REWRITE_COMMAND } from '../nodes/commands';
+import { wrapServerError } from '../nodes/server-errors';
 import { applySettings, readSettings } from '../nodes/server-settings';
 import { manuallyChangedSettings, readBaselineSettings } from '../servers/hand-made';
+import { isDataNode } from '../servers/node-change';
 import { TRIAL_OVERRIDDEN_DIRECTIVES } from '../servers/trial-server';
-import { isDataNode } from './rolling-restart/restart-plan';
 import { changedExtraDirectives, FIELD_OF_DIRECTIVE } from './settings';
 
 /** The settings and users that only the masters of a topology have, and its spec does not. Contains passwords. */

@@ -3,6 +3,8 @@ import { formatCount } from '../../core/model/format';
 import { joinNames } from '../../core/model/node-names';
 import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
+import type { SettingValues } from '../servers/node-change';
+import { needsImage } from '../servers/node-change';
 import {
   type ApplyPlan,
   type ApplyStep,
@@ -10,8 +12,8 @@ import {
   type SpecDifference,
   stepKindsOf,
 } from './apply-plan';
-import { describeRestart, mastersWithoutReplicas, needsImage } from './rolling-restart/restart-plan';
-import type { SettingValues, WantedSetting } from './settings';
+import { describeRestart, mastersWithoutReplicas } from './rolling-restart/restart-plan';
+import type { WantedSetting } from './settings';
 
 /** Servers report sizes in bytes. */
 function formatValue(value: string): string {

@@ -2,13 +2,14 @@ import { isLoadingData } from '../../core/model/answers/node-answers';
 import { directiveNamesIn } from '../../core/model/config/directives';
 import { announcedClientLocation } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
-import { isFullCache, type ServerMemory } from '../../core/model/memory-limits';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { lacksDockerContext, machineToWaitFor } from '../create/placement';
+import { lacksDockerContext, machineToWaitFor } from '../create/unseen-machines';
+import { isFullCache, type ServerMemory } from '../nodes/memory-limits';
+import type { RestartChange, SettingValues } from '../servers/node-change';
 import { describeStillMigrating } from '../slots/plans/moves';
 import {
   type ApplyPlan,
@@ -19,14 +20,13 @@ import {
 } from './apply-plan';
 import { findSpecDifferences, goalOf } from './differences';
 import { planSize, releasedNodes, withoutReleased } from './plan-size';
-import { nodesToRestart, type RestartChange } from './rolling-restart/restart-plan';
+import { nodesToRestart } from './rolling-restart/restart-plan';
 import {
   changedExtraDirectives,
   describeMemoryLoss,
   FIELD_OF_DIRECTIVE,
   isLowerMemoryLimit,
   SENTINEL_OPTIONS,
-  type SettingValues,
   type WantedSetting,
   wantedValue,
 } from './settings';

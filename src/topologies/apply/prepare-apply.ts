@@ -1,10 +1,11 @@
 import { nothingChangedFailure } from '../../core/model/failure';
-import { LossRefused } from '../../core/model/operation-context';
+import { LossRefused } from '../../core/model/refuse-loss';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { remainingNodes, type Work } from '../nodes/node-handle';
+import { remainingNodes } from '../nodes/node-handle';
+import type { Work } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertRoomForAdditions } from '../scaling/allocate-addresses';
 import { FULL_SYNC_TIMEOUT_MS } from '../scaling/join-cluster';

@@ -2,7 +2,7 @@ import { readContainerFile } from '../../core/docker/files/files';
 import { directiveLines, directiveValue } from '../../core/model/config/directives';
 import { DATA_CONF_PATH } from '../../core/model/config/node-paths';
 import { monitoredMasterName } from '../../core/model/health/node-health';
-import { withUntestedVersionAdvice } from '../../core/model/images/official-images';
+import { withUntestedVersionAdvice } from '../../core/model/images/untested-version';
 import type { OperationContext } from '../../core/model/operation-context';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -12,18 +12,14 @@ import { requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { withBusSetting } from '../create/cluster-bus';
-import { dataAuthLines } from '../create/server-config';
-import {
-  failWith,
-  isDataHandle,
-  type NodeHandle,
-  remainingNodes,
-  wrapServerError,
-} from '../nodes/node-handle';
-import { readMemory } from '../nodes/node-state';
+import { isDataHandle, type NodeHandle, remainingNodes } from '../nodes/node-handle';
+import { readMemory } from '../nodes/read-memory';
+import { failWith, wrapServerError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
+import { withBusSetting } from '../server-config/cluster-bus';
+import { dataAuthLines } from '../server-config/server-config';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
+import { isDataNode, type SettingValues } from '../servers/node-change';
 import { readConfigValues, utf8AsLatin1 } from '../servers/node-config';
 import { runningImage } from '../servers/running-image';
 import {
@@ -34,8 +30,7 @@ import {
 } from '../servers/trial-server';
 import type { RunningSettings } from './plan-apply';
 import { withoutReleased } from './plan-size';
-import { isDataNode } from './rolling-restart/restart-plan';
-import { type SettingValues, settingLines, type WantedSetting } from './settings';
+import { settingLines, type WantedSetting } from './settings';
 
 /** @throws NoRoute, NoReply, ServerError */
 export const readMonitorOptions = async (

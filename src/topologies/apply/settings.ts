@@ -7,13 +7,11 @@ import {
 } from '../../core/model/config/directives';
 import { formatBytes } from '../../core/model/format';
 import type { ServerVersion } from '../../core/model/images/server-version';
-import type { ServerMemory } from '../../core/model/memory-limits';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { dataNodeConf, SENTINEL_TIMINGS } from '../create/server-config';
-
-/** Values by the name of their setting, as servers report them. */
-export type SettingValues = ReadonlyMap<string, string>;
+import type { ServerMemory } from '../nodes/memory-limits';
+import { dataNodeConf, SENTINEL_TIMINGS } from '../server-config/server-config';
+import type { SettingValues } from '../servers/node-change';
 
 /** The lines and the value that a directive would have on a new node. */
 export interface WantedSetting {

@@ -1,4 +1,4 @@
-import type { ActivitySeverity } from '../../core/activity/entry';
+import type { ActivitySeverity } from '../../core/model/activity-entry';
 import type { Backup, BackupShard } from '../../core/model/backup';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { findFreeName } from '../../core/model/validate-spec';

@@ -17,9 +17,9 @@ import { createBackup, deleteBackup } from './create-backup';
 import { findKeyHolders } from './data-masters';
 import { findImportData } from './data-sources';
 import { importData } from './import-data';
+import { loadSeed } from './load-seed';
 import { oneShardRemarks, refuseOneShard } from './one-shard';
-import { loadSeed } from './restore/load-seed';
-import { createAndRestore, type RestoreOutcome, restoreBackup } from './restore/restore-backup';
+import { createAndRestore, type RestoreOutcome, restoreBackup } from './restore-backup';
 
 /** Saves a topology's current data under a name. @returns what was saved, in a sentence. @throws Failure, Cancelled */
 export async function backUpTopology(

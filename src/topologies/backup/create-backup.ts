@@ -8,7 +8,6 @@ import {
   readFileBeginning,
   readFileSize,
 } from '../../core/docker/files/files';
-import { LABEL } from '../../core/docker/labels';
 import {
   createVolume,
   listBackups,
@@ -34,10 +33,23 @@ import { observedRole, requireContainer } from '../../core/model/topology';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { backupFilesLabels, backupRecordLabels } from '../../core/stored/backup-record';
+import { LABEL } from '../../core/stored/labels';
 import { createWriteListFile } from '../../core/stored/write-list-file';
+import { readUnreplicatedWrites } from '../backlog/read-own-writes';
+import {
+  assertNoNewerSnapshot,
+  type DumpFile,
+  readDumpFileLocation,
+  removeUnwantedSnapshot,
+  retryFailedSave,
+  type SavingMaster,
+  saveConsistently,
+  waitForSnapshot,
+  waitUntilNotSaving,
+} from '../data-files/consistent-save';
 import { intendedSpec } from '../export/current-spec';
-import { readUnreplicatedWrites } from '../lost-writes/read-own-writes';
-import { openDedicatedConnection, wrapServerError } from '../nodes/node-handle';
+import { openDedicatedConnection } from '../nodes/node-handle';
+import { wrapServerError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../servers/temporary-server';
 import {
@@ -54,17 +66,6 @@ import { type DataMasters, findDataMasters, mastersImage } from './data-masters'
 import { withLoadedServers } from './restore/loaded-server';
 import { readLoadedModules } from './restore/modules';
 import { findForeignSlots } from './restore/overlap';
-import {
-  assertNoNewerSnapshot,
-  type DumpFile,
-  readDumpFileLocation,
-  removeUnwantedSnapshot,
-  retryFailedSave,
-  type SavingMaster,
-  saveConsistently,
-  waitForSnapshot,
-  waitUntilNotSaving,
-} from './snapshots/consistent-save';
 
 /**
  * Saves the data of a topology at a single moment into a volume on its engine. Writes only wait while the masters fork.

@@ -3,12 +3,8 @@ import { open, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
-import {
-  type CompressionFrame,
-  hasEnvelope,
-  parseCompressionFrame,
-} from '../../core/model/rdb/compressed-snapshot';
 import { text } from '../../core/model/text';
+import { type CompressionFrame, hasEnvelope, parseCompressionFrame } from '../data-files/compressed-snapshot';
 
 /**
  * The kind of data that a file begins with, once it is uncompressed. An append-only file may begin with a `snapshot`

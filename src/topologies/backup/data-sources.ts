@@ -6,17 +6,17 @@ import { causedBy, Failure } from '../../core/model/failure';
 import {
   DEFAULT_IMAGE,
   NEWEST_REDIS_IMAGE,
-  NEWEST_TESTED_RELEASES,
   OFFICIAL_IMAGES,
   officialImage,
 } from '../../core/model/images/official-images';
 import { isVersionAtLeast, serverVersionOf } from '../../core/model/images/server-version';
+import { NEWEST_TESTED_RELEASES } from '../../core/model/images/untested-version';
 import { splitConfigLine } from '../../core/model/quoting';
 import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 import { type Text, text } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/collections';
 import { parseDirectives } from '../../core/startup/configuration';
-import { sum } from '../compare-data/keyspace';
+import { sum } from '../nodes/keyspace';
 import { inspectDataFile, type LocalDataFile, readFileStart, VERSION_HEADER_BYTES } from './data-file';
 import { hasNoKeys } from './restore/empty-data';
 

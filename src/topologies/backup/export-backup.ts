@@ -16,7 +16,7 @@ import { ensureImage } from '../servers/inspect-image';
 import { backupVolumeName, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from './backup-volume';
 import { oneShardRemarks } from './one-shard';
-import { copyProgress } from './restore/restore-target';
+import { copyProgress } from './restore/progress';
 
 /**
  * Writes the snapshots of a backup into a folder on this machine, one RDB file for each shard. They get their names

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import type { Application } from '../../core/application';
 import { Failure } from '../../core/model/failure';
-import { LossRefused } from '../../core/model/operation-context';
+import { LossRefused } from '../../core/model/refuse-loss';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { CreationRestartNeeded, type LoadData } from '../create/create-topology';

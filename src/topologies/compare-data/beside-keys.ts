@@ -3,7 +3,6 @@
 import { hasSearchModule } from '../../core/model/parse/beside-keys';
 import { keyCountIn } from '../../core/model/parse/info';
 import type { RedisCommand } from '../../core/redis/reply';
-import type { FunctionLibrary, NonKeyData } from '../slots/plans/plan-carrying';
 import {
   type ConnectedServer,
   queryInfo,
@@ -11,7 +10,8 @@ import {
   replyField,
   replyItems,
   runIfKnown,
-} from './keyspace';
+} from '../nodes/keyspace';
+import type { FunctionLibrary, NonKeyData } from './libraries-and-indexes';
 
 /** The code of function libraries by name, both with one character for each byte. */
 export type FunctionLibraries = ReadonlyMap<string, string>;

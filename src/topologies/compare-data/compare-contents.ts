@@ -5,11 +5,11 @@ import { clusterViewOf } from '../../core/model/cluster-facts';
 import { hasSearchModule, hasUnknownModule } from '../../core/model/parse/beside-keys';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { NodeControl } from '../../core/monitor/roles';
+import { type ConnectedServer, queryInfo, scanKeys } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
 import { type FunctionLibraries, listSearchIndexes, readLibraries } from './beside-keys';
 import { createKeyComparer } from './compare-keys';
-import { type ConnectedServer, queryInfo, scanKeys } from './keyspace';
 
 /**
  * Whether two servers have the same keys in all databases, with the same values and expiry times, the same functions, and

@@ -2,13 +2,19 @@
 
 import { ServerError } from '../../core/redis/reply';
 import {
+  type ConnectedServer,
+  queryInfo,
+  replyItems,
+  type ScriptCommand,
+  tryInDatabase,
+} from '../nodes/keyspace';
+import {
   type ComparisonSide,
   type DigestRequest,
   type KeyDigest,
   NO_KEY_DIGEST,
   readScriptDigests,
 } from './key-digests';
-import { type ConnectedServer, queryInfo, replyItems, type ScriptCommand, tryInDatabase } from './keyspace';
 import { readDumpDigests, readPlainDigests } from './plain-digests';
 
 /**

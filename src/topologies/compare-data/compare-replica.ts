@@ -5,11 +5,11 @@ import { keyCountIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
+import { type ConnectedServer, queryInfo, runInDatabase, scanKeys, tryInDatabase } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { readLibraries } from './beside-keys';
 import { createKeyComparer, type KeyComparer, type KeyVerdict } from './compare-keys';
-import { type ConnectedServer, queryInfo, runInDatabase, scanKeys, tryInDatabase } from './keyspace';
 
 export type ReplicaComparison =
   | { readonly kind: 'same' }

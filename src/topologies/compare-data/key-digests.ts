@@ -1,7 +1,6 @@
 /** A server reads its keys in a script, a page at a time, and returns only a digest of each. */
 
 import { throwIfCancelled } from '../../core/model/failure';
-import { type KeyPage, packStrings } from './key-pages';
 import {
   type ConnectedServer,
   LAST_ARRAY_INDEX,
@@ -10,7 +9,8 @@ import {
   runInDatabase,
   type ScriptCommand,
   type ScriptServer,
-} from './keyspace';
+} from '../nodes/keyspace';
+import { type KeyPage, packStrings } from './key-pages';
 
 /** Unlike a DUMP, a digest depends neither on the server's version nor on its encodings. */
 export interface KeyDigest {

@@ -5,7 +5,7 @@
 
 import { throwIfCancelled } from '../../core/model/failure';
 import type { ByteString } from '../../core/model/slots/key-names';
-import { replyItems, runInDatabase, type ScriptServer } from './keyspace';
+import { replyItems, runInDatabase, type ScriptServer } from '../nodes/keyspace';
 
 /** Keys of one database. */
 export interface KeyPage {

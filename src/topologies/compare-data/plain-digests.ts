@@ -4,14 +4,6 @@ import { createHash } from 'node:crypto';
 import { throwIfCancelled } from '../../core/model/failure';
 import { type BytesReply, type RedisCommand, ServerError } from '../../core/redis/reply';
 import {
-  type ComparisonSide,
-  DIGEST_PAGE_BYTES,
-  type DigestRequest,
-  HYPERLOGLOG_HEADER_BYTES,
-  type KeyDigest,
-  NO_KEY_DIGEST,
-} from './key-digests';
-import {
   LAST_ARRAY_INDEX,
   LATEST_EXPIRY,
   queryInfo,
@@ -19,7 +11,15 @@ import {
   replyItems,
   runInDatabase,
   tryInDatabase,
-} from './keyspace';
+} from '../nodes/keyspace';
+import {
+  type ComparisonSide,
+  DIGEST_PAGE_BYTES,
+  type DigestRequest,
+  HYPERLOGLOG_HEADER_BYTES,
+  type KeyDigest,
+  NO_KEY_DIGEST,
+} from './key-digests';
 
 /** Limits how many values, and how many elements of one, are in memory together. */
 const PAGE_SIZE = 100;

@@ -3,9 +3,9 @@
 import { throwIfCancelled } from '../../core/model/failure';
 import type { ByteString } from '../../core/model/slots/key-names';
 import type { BytesReply } from '../../core/redis/reply';
+import { LATEST_EXPIRY, replyItems, runInDatabase } from '../nodes/keyspace';
 import type { ComparisonSide } from './key-digests';
 import { type KeyPage, keyBuffer, packStrings } from './key-pages';
-import { LATEST_EXPIRY, replyItems, runInDatabase } from './keyspace';
 import { printableStart } from './printable-bytes';
 
 export interface ValuePreview {

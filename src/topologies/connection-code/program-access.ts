@@ -11,8 +11,8 @@ import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { hasBridge } from '../../core/redis/dial';
-import { explainUnprovenAddress } from '../../core/redis/published-port';
 import { scaleTimeout } from '../../core/time-limits';
+import { explainUnprovenAddress } from '../create/published-port';
 import { FIRST_PORT_TIMEOUT_MS } from '../create/published-ports';
 
 /** Programs on this machine cannot connect to a topology, although it may work. */

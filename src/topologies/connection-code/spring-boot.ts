@@ -1,7 +1,8 @@
 import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
 import { type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
 import { failoverComments, failoverOptions, firstNode, joinCodeLines } from './common';
-import { LETTUCE, SPRING_WATCHDOG, springProperties } from './libraries/java-libraries';
+import { LETTUCE } from './libraries/java-libraries';
+import { SPRING_WATCHDOG, springProperties } from './libraries/spring-boot-settings';
 
 /** A properties file is read as Latin-1, and Spring would expand `${…}` as a placeholder. */
 const escapePropertyValue = (value: string): string =>

@@ -9,7 +9,7 @@ import { dataNodeCount, type Shape, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
-import type { AddressAllocation } from '../scaling/plan-addition';
+import type { AddressAllocation } from './address-allocation';
 import type { PlannedNode } from './plan-topology';
 
 /** The highest port a server can use. A cluster node also listens on its port + 10000. */

@@ -7,8 +7,8 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { isDataHandle, type NodeHandle } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
+import { SENTINEL_TIMINGS, sentinelAuthCommand } from '../server-config/server-config';
 import { waitForServer } from './configure-replication';
-import { SENTINEL_TIMINGS, sentinelAuthCommand } from './server-config';
 
 const DISCOVERY_TIMEOUT_MS = 30_000;
 

@@ -3,18 +3,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../core/docker/engine';
 import { connectionProblemOf } from '../../core/docker/engine-errors';
 import { putFiles } from '../../core/docker/files/files';
-import { type TopologyLabels, writeTopologyLabels } from '../../core/docker/labels';
 import { createNetwork, createTopologyNetwork } from '../../core/docker/networks/networks';
 import { createNetworkHolder } from '../../core/docker/networks/shared-network';
 import { markTemporary } from '../../core/docker/records/temporary-marks';
 import { LeaseLost } from '../../core/locks/lease';
 import { takeWorkLease, type WorkLease } from '../../core/locks/work-lease';
-import { ANNOUNCED_LOOPBACK, subnetAddresses } from '../../core/model/addresses/addresses';
+import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
+import { subnetAddresses } from '../../core/model/addresses/subnets';
 import { assertChecks } from '../../core/model/checks';
 import { supportsAclRules } from '../../core/model/config/acl';
 import { COMPLETION_MARKER_FILE, DATA_DIR } from '../../core/model/config/node-paths';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { withUntestedVersionAdvice } from '../../core/model/images/official-images';
+import { withUntestedVersionAdvice } from '../../core/model/images/untested-version';
 import {
   LockLost,
   lockLostFailure,
@@ -30,7 +30,8 @@ import { specProblems } from '../../core/model/validate-spec';
 import { withReachableClients } from '../../core/monitor/reachability';
 import type { Provisioner, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { createLoaderUser } from '../backup/lockout/lockout';
+import { type TopologyLabels, writeTopologyLabels } from '../../core/stored/labels';
+import { createLoaderUser } from '../lockout/lockout';
 import type { NodeHandle } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';
@@ -43,9 +44,10 @@ import {
 } from '../servers/inspect-image';
 import { createAuthority, findExternalHosts } from '../tls/authority';
 import { checkTopology } from '../verify/verify-topology';
+import { checkSwarmNetwork } from './check-network';
 import { chooseSharedPorts, releasePorts } from './choose-ports';
 import { ServerExited, waitForServer } from './configure-replication';
-import { checkSwarmNetwork, configureServers } from './configure-servers';
+import { configureServers } from './configure-servers';
 import { type LaunchOptions, launchNodes } from './launch-nodes';
 import { generateUserPasswords } from './new-secrets';
 import { firstOnEachMachine } from './placement';
@@ -134,7 +136,7 @@ async function createOnce(
   const engine = await monitor.connect();
   const targetMachines = machines ?? engine.machines;
   assertValidSpec(monitor, targetMachines, spec);
-  // A run has already fetched the image, for the container that holds its lease (core/locks/run-lease.ts).
+  // A run has already fetched the image, for the container that holds its lease (topologies/temporary/run-lease.ts).
   if (!temporary) await ensureImage(engine, spec.image, operation);
   if (spec.tls) await assertImageSupportsTls(engine, spec.image, operation.signal);
   const externalHosts = findExternalHosts(engine, monitor.containerSettings());

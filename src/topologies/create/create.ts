@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { describePortOwner } from '../../core/docker/networks/port-holders';
+import { describePortOwner } from '../../core/docker/containers/port-holders';
 import { removeUnusedImageRecords } from '../../core/docker/records/image-records';
 import { warnOnError } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';

@@ -13,11 +13,11 @@ import { text } from '../../core/model/text';
 import { asArray } from '../../core/model/util/json';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { refreshTimeSeriesOn } from '../nodes/modules';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
+import { refreshTimeSeriesOn } from '../nodes/refresh-time-series';
 import { NotYet, waitUntil } from '../nodes/wait';
+import { allotSlots, commandsAfterForming, mastersStartAsReplicas } from '../server-config/cluster-config';
 import { PRIVATE_FILE } from '../servers/inspect-image';
-import { allotSlots, commandsAfterForming, mastersStartAsReplicas } from './cluster-config';
 import { ServerExited, waitForLinkUp, waitForServer } from './configure-replication';
 
 /**
@@ -101,7 +101,7 @@ async function countListedNodes(queriedNode: NodeHandle): Promise<number> {
 
 /**
  * Waits until every node has had a reply from every other over its own link. What a node reports about its role before
- * taking over must not arrive after what it reports then (see topologies/create/cluster-config.ts).
+ * taking over must not arrive after what it reports then (see topologies/server-config/cluster-config.ts).
  */
 async function waitForBusLinks(clusterNodes: readonly NodeHandle[], signal: AbortSignal): Promise<void> {
   // Accumulated between polls: with many nodes, some ping is always unanswered.

@@ -1,19 +1,14 @@
 import { posix } from 'node:path';
 import pLimit from 'p-limit';
-import {
-  type ContainerSettings,
-  createContainer,
-  startContainer,
-  toContainerLimits,
-} from '../../core/docker/containers/containers';
+import { createContainer, startContainer, toContainerLimits } from '../../core/docker/containers/containers';
 import { readExitReport } from '../../core/docker/containers/logs';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
-import { OFF_LOOPBACK_LABELS, writeNodeLabels } from '../../core/docker/labels';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
 import { requireNetworkHolder, startNewNetworkHolder } from '../../core/docker/networks/shared-network';
 import { TEMPORARY_CONTAINER_LABELS, temporaryMarkFile } from '../../core/docker/records/temporary-marks';
 import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
+import type { ContainerSettings } from '../../core/model/container-settings';
 import type { OperationContext } from '../../core/model/operation-context';
 import { adminLogin, type Login, type TopologySecrets } from '../../core/model/secrets';
 import type { ContainerFacts } from '../../core/model/snapshot';
@@ -22,6 +17,7 @@ import { text } from '../../core/model/text';
 import { type ReachableNode, serverTarget } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
 import { preloadIoredis } from '../../core/redis/open-client';
+import { OFF_LOOPBACK_LABELS, writeNodeLabels } from '../../core/stored/labels';
 import { writeVolumeLabels } from '../../core/stored/node-volumes';
 import type { NodeHandle } from '../nodes/node-handle';
 import { forEachLimit, settleAll } from '../nodes/wait';

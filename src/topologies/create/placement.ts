@@ -1,9 +1,8 @@
 import { isLoopback, isPublicAddress } from '../../core/model/addresses/addresses';
 import { machinesOf, type SwarmMachineInfo } from '../../core/model/machines';
-import type { IntendedRole, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { IntendedRole, NodeSnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { findNodeAt, peerAddressesOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 
 /** The properties of a node that decide which machine it gets. */
@@ -90,51 +89,4 @@ export const firstOnEachMachine = <T extends { readonly machine?: string | undef
 export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {
   const nodesNotOn = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
   return machinesOf(nodes).filter((machine) => nodesNotOn(machine).length < needed);
-}
-
-interface ServerAddress {
-  readonly ip: string;
-  readonly port: number;
-}
-
-const unlistedServers = (topology: TopologySnapshot): ServerAddress[] =>
-  topology.nodes.flatMap(peerAddressesOf).filter(({ ip, port }) => !findNodeAt(topology, ip, port));
-
-/** The machines of a Swarm whose containers could not be listed, if the labels or the servers know of further nodes. */
-export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] {
-  const { unseenMachines, absentMachines = [] } = topology;
-  if (unseenMachines) return unseenMachines;
-  const unlisted = absentMachines.filter(({ state }) => state !== 'silent').map(({ name }) => name);
-  return unlisted.length > 0 && unlistedServers(topology).length > 0 ? unlisted : [];
-}
-
-/**
- * Whether a server that is not listed may be a node that we created. Each such node has a distinct port, from the first
- * port on. The labels cannot tell: they still count removed nodes, and miss those that were added on an unlisted
- * machine.
- */
-export function mayBeOwnNode({ spec, nodes }: TopologySnapshot, { port }: ServerAddress): boolean {
-  if (!spec) return true;
-  const lowestPort = Math.min(
-    spec.firstPort,
-    spec.shape === 'sentinel' ? spec.firstSentinelPort : spec.firstPort,
-  );
-  return port >= lowestPort && !nodes.some((node) => node.port === port);
-}
-
-/** Whether a machine of a Swarm is up, and merely has no Docker context. */
-export const lacksDockerContext = ({ absentMachines = [] }: TopologySnapshot, machine: string): boolean =>
-  absentMachines.some(({ name, state }) => name === machine && state === 'unreachable');
-
-/**
- * An unseen machine that a change has to wait for. Outside of a cluster, anyone can attach a replica, which is no reason
- * to wait for a machine that merely has no Docker context.
- */
-export function machineToWaitFor(topology: TopologySnapshot): string | undefined {
-  const mayMissOwnNode =
-    topology.shape === 'cluster' ||
-    unlistedServers(topology).some((server) => mayBeOwnNode(topology, server));
-  return unseenMachinesOf(topology).find(
-    (machine) => mayMissOwnNode || !lacksDockerContext(topology, machine),
-  );
 }

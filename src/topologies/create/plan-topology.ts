@@ -3,10 +3,15 @@ import type { ServerVersion } from '../../core/model/images/server-version';
 import type { TopologySecrets } from '../../core/model/secrets';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
-import { newClusterLines, nodesConfText } from './cluster-config';
+import { newClusterLines, nodesConfText } from '../server-config/cluster-config';
+import {
+  confFileName,
+  dataNodeConf,
+  initialSentinelConf,
+  serverCommand,
+} from '../server-config/server-config';
+import { tlsFiles } from '../server-config/tls';
 import { placeNodes } from './placement';
-import { confFileName, dataNodeConf, initialSentinelConf, serverCommand } from './server-config';
-import { tlsFiles } from './tls';
 
 interface PlannedFile {
   readonly name: string;

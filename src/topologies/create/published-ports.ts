@@ -12,9 +12,9 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
 import { hasBridge, type ServerTarget } from '../../core/redis/dial';
-import { explainUnprovenAddress, repliesAt } from '../../core/redis/published-port';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
+import { explainUnprovenAddress, repliesAt } from './published-port';
 
 /** How long the first port may take. Lima checks for new ports every three seconds. */
 export const FIRST_PORT_TIMEOUT_MS = 5000;

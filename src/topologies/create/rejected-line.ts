@@ -4,7 +4,7 @@ import { Failure } from '../../core/model/failure';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { closestWord } from '../../core/model/util/closest-word';
-import { BUS_PROTECTION_DIRECTIVE } from './cluster-bus';
+import { BUS_PROTECTION_DIRECTIVE } from '../server-config/cluster-bus';
 
 /** Suggests the setting that a line probably means. Only the server can refuse the line: a newer one may know it. */
 export function suggestSpelling(line: string): Text | undefined {

@@ -17,9 +17,9 @@ import {
 } from '../../core/model/spec';
 import { dataNodes, requireContainer, topologyStructure } from '../../core/model/topology';
 import { findFreeName } from '../../core/model/validate-spec';
-import { allotSlots, type NodesConfLine, nodesConfText } from '../create/cluster-config';
-import { dataNodeConf, SENTINEL_TIMINGS } from '../create/server-config';
-import { portConfigLines } from '../create/tls';
+import { allotSlots, type NodesConfLine, nodesConfText } from '../server-config/cluster-config';
+import { dataNodeConf, SENTINEL_TIMINGS } from '../server-config/server-config';
+import { portConfigLines } from '../server-config/tls';
 import { currentSpecOf, isFullyWired } from './current-spec';
 
 /** A node to create elsewhere. */

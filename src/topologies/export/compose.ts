@@ -3,9 +3,9 @@ import { removeBundledModulesCommand } from '../../core/model/config/bundled-mod
 import { HOLDER_SCRIPT } from '../../core/model/config/shared-network';
 import { composeString, configString, quoteConfigArg } from '../../core/model/quoting';
 import { type CertificateIssuer, passwordForSentinels, type TopologySecrets } from '../../core/model/secrets';
-import { busSettingCommand } from '../create/cluster-bus';
-import { passwordLines, samePasswordForAllUsers, serverCommand } from '../create/server-config';
-import { INDEX_WITHOUT_CA_KEY, tlsFiles } from '../create/tls';
+import { busSettingCommand } from '../server-config/cluster-bus';
+import { passwordLines, samePasswordForAllUsers, serverCommand } from '../server-config/server-config';
+import { INDEX_WITHOUT_CA_KEY, tlsFiles } from '../server-config/tls';
 import {
   type Blueprint,
   type BlueprintNode,

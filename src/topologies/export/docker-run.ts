@@ -2,7 +2,7 @@ import type { ServerVersion } from '../../core/model/images/server-version';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer } from '../../core/model/topology';
-import { ALLOW_PLAIN_BUS, protectsBus } from '../create/cluster-bus';
+import { ALLOW_PLAIN_BUS, protectsBus } from '../server-config/cluster-bus';
 
 /**
  * The commands that create the unconnected containers of an exercise, with the same names and addresses. They need no

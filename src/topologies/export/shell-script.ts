@@ -6,8 +6,8 @@ import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/se
 import { quoteConfigArg, quoteShellArg } from '../../core/model/quoting';
 import type { SlotRange } from '../../core/model/slot-ranges';
 import { type Text, text } from '../../core/model/text';
-import { ALLOW_PLAIN_BUS, busSettingCommand } from '../create/cluster-bus';
-import { samePasswordForAllUsers, serverCommand } from '../create/server-config';
+import { ALLOW_PLAIN_BUS, busSettingCommand } from '../server-config/cluster-bus';
+import { samePasswordForAllUsers, serverCommand } from '../server-config/server-config';
 import {
   type Blueprint,
   type BlueprintNode,

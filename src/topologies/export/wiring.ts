@@ -6,7 +6,7 @@ import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ra
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, dataNodes, topologyStructure } from '../../core/model/topology';
-import { SENTINEL_TIMINGS, sentinelAuthCommand } from '../create/server-config';
+import { SENTINEL_TIMINGS, sentinelAuthCommand } from '../server-config/server-config';
 import { intendedShards, type SentinelSettings, type WiredShard } from './blueprint';
 
 /** One step in connecting servers by hand. */

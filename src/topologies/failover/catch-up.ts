@@ -4,9 +4,9 @@ import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
 import { cancelableDelay, poll } from '../../core/wait';
+import { positionFromInfo } from '../nodes/master-data';
 import type { FailoverNode } from '../nodes/node-handle';
-import { type PauseStrategy, pauseWrites, type WritePause } from '../nodes/pause-writes';
-import { positionFromInfo } from '../start-stop/master-data';
+import { type PauseStrategy, pauseWrites, type WritePause } from '../write-pause/pause-writes';
 
 /**
  * Waits until a replica has applied its master's replication stream up to an offset. Never throws.

@@ -1,23 +1,25 @@
 import { createHash } from 'node:crypto';
 import { probePort } from '../../core/docker/exec/exec';
 import { nothingChanged, nothingChangedFailure } from '../../core/model/failure';
+import type { NodeRef } from '../../core/model/node-ref';
+import { parseInfo } from '../../core/model/parse/info';
+import { refuseLoss } from '../../core/model/refuse-loss';
+import { type Text, text } from '../../core/model/text';
+import { ServerError } from '../../core/redis/reply';
+import { compareReplica } from '../compare-data/compare-replica';
 import {
   describeEvictions,
   describeOutOfMemory,
   evictedBetween,
   parseServerMemory,
   type ServerMemory,
-} from '../../core/model/memory-limits';
-import type { NodeRef } from '../../core/model/node-ref';
-import { refuseLoss } from '../../core/model/operation-context';
-import { parseInfo } from '../../core/model/parse/info';
-import { type Text, text } from '../../core/model/text';
-import { ServerError } from '../../core/redis/reply';
-import { compareReplica } from '../compare-data/compare-replica';
-import { connectFailoverNodes, type FailoverNode, failWith, type Task } from '../nodes/node-handle';
-import { readMemoryAfterEviction } from '../nodes/node-state';
+} from '../nodes/memory-limits';
+import { connectFailoverNodes, type FailoverNode } from '../nodes/node-handle';
+import { readMemoryAfterEviction } from '../nodes/read-memory';
+import { failWith } from '../nodes/server-errors';
 import { readSettings } from '../nodes/server-settings';
 import { describeStrandedKeyLoss } from '../nodes/stranded-keys';
+import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { type FailoverOutcome, nodeByRef } from './failover-plan';
 import { assertAllSentinelsKnown } from './find-sentinels';

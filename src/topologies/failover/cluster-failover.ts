@@ -16,10 +16,10 @@ import { isPeerReachable } from '../../core/model/topology';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
 import { type FailoverNode, type NodeHandle, readClusterView, readRole } from '../nodes/node-handle';
+import { UNPAUSE_COMMAND } from '../nodes/pause-commands';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { checkUntilPassed, verifyReplicationLinks, verifyWriteReplicates } from '../verify/checks';
 import { pauseUntilSynced, waitUntilNearlySynced } from './catch-up';
-import { UNPAUSE_COMMAND } from './failover-plan';
 import { type FailoverContext, SETTLE_WAIT_OPTIONS, type StepLog, type SwitchResult } from './switch-roles';
 
 /**

@@ -1,12 +1,18 @@
 import type { ReadinessCheck } from '../../core/model/checks';
 import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
-import { isVersionAtLeast } from '../../core/model/images/server-version';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import { DROP_CLIENTS_COMMAND, REWRITE_COMMAND, type RedisCommand } from '../nodes/commands';
+import {
+  type PauseMethod,
+  pauseCommands,
+  UNPAUSE_COMMAND,
+  WRITE_PAUSE_DURATION_MS,
+} from '../nodes/pause-commands';
 
 /**
  * How a master hands over.
@@ -20,12 +26,6 @@ import { deepEqual } from '../../core/model/util/deep-equal';
  * (measured: thousands).
  */
 type FailoverMethod = 'switch' | 'announce' | 'monitor' | 'clusterFailover';
-
-/**
- * How writes are held. `pause`: CLIENT PAUSE WRITE, which expires by itself. `refuse`: min-replicas-to-write set out of
- * reach, so writers get an error instead of waiting. `server`: the server does it itself.
- */
-export type PauseMethod = 'pause' | 'refuse' | 'server';
 
 /** How a replica becomes master when its master is gone. */
 export type PromoteMethod = 'promote' | 'force' | 'takeover';
@@ -132,39 +132,10 @@ export const nodeRef = (node: NodeSnapshot): NodeRef => ({
 export const nodeByRef = (snapshot: TopologySnapshot, ref: NodeRef): NodeSnapshot | undefined =>
   snapshot.nodes.find((n) => n.id === ref.id);
 
-export type RedisCommand = readonly string[];
-
-/**
- * The server resumes writes by itself after this time, even if this process is gone. It is much longer than a switch
- * takes.
- */
-export const WRITE_PAUSE_DURATION_MS = 2000;
-
-/** A master refuses writes without this many replicas, which is more than any has. A lag of 0 s would disable the rule. */
-export const REFUSE_WRITES_SETTINGS = {
-  'min-replicas-max-lag': '10',
-  'min-replicas-to-write': '1000',
-} as const;
-
-/** The commands that pause writes on a master. @param durationMs the time after which a pause expires by itself */
-export function pauseCommands(method: PauseMethod, durationMs = WRITE_PAUSE_DURATION_MS): RedisCommand[] {
-  if (method === 'pause') return [['CLIENT', 'PAUSE', String(durationMs), 'WRITE']];
-  return method === 'refuse'
-    ? Object.entries(REFUSE_WRITES_SETTINGS).map((one) => ['CONFIG', 'SET', ...one])
-    : [];
-}
-
-export const UNPAUSE_COMMAND: RedisCommand = ['CLIENT', 'UNPAUSE'];
-
 export const PROMOTE_COMMAND: RedisCommand = ['REPLICAOF', 'NO', 'ONE'];
 
 /** Nothing can listen on port 0, so a replica of this address keeps its data. */
 export const FOLLOW_NOBODY_COMMAND: RedisCommand = ['REPLICAOF', '127.0.0.1', '0'];
-
-export const REWRITE_COMMAND: RedisCommand = ['CONFIG', 'REWRITE'];
-
-/** Normal clients only. Replicas, subscribers and the connection that sends this stay. */
-export const DROP_CLIENTS_COMMAND: RedisCommand = ['CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes'];
 
 export const replicaOfCommand = (master: NodeRef): RedisCommand => [
   'REPLICAOF',
@@ -270,18 +241,6 @@ export function switchSteps(
     ...others.map(followStep),
     ...[to, master, ...others].map((node) => stepOn(node, describeSave(node), saveCommand)),
   ];
-}
-
-/**
- * How writes can be held on a server: with CLIENT PAUSE WRITE from Redis 6.2 on, by refusing them on older ones;
- * undefined if neither works.
- */
-export function pauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): PauseMethod | undefined {
-  const { product, version } = answer.kind === 'data' ? answer.server : {};
-  const [major = 0, minor = 0] = (version ?? '').split('.').map(Number);
-  const server = { product: product ?? 'redis', major, minor, full: version ?? '' };
-  if (isVersionAtLeast(server, 6, 2)) return 'pause';
-  return isVersionAtLeast(server, 5, 0) ? 'refuse' : undefined;
 }
 
 /** How a handover went, as measured. */

@@ -1,16 +1,17 @@
 import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
 import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { refuseLoss } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { ServerError } from '../../core/redis/reply';
 import { backUpNode } from '../backup/create-backup';
 import { countUnmatchedKeys, withReadAccess } from '../compare-data/compare-contents';
-import { type Task, wrapServerError } from '../nodes/node-handle';
-import type { WriteBlocks } from '../nodes/write-blocks';
-import { ShardReader } from '../start-stop/newest-copy/shard-reader';
+import { ShardReader } from '../newest-copy/shard-reader';
+import { wrapServerError } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
+import type { WriteBlocks } from '../write-pause/write-blocks';
 
 /**
  * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of

@@ -1,5 +1,4 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { seesAllDataNodesDown } from '../../core/model/answers/peer-reports';
 import { isStopped } from '../../core/model/capabilities';
 import { clusterViewOf } from '../../core/model/cluster-facts';
 import {
@@ -14,9 +13,8 @@ import { formatBytes } from '../../core/model/format';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import { fullSyncState } from '../../core/model/health/replica-progress';
 import { joinNames } from '../../core/model/node-names';
-import { isRunningAndConnected } from '../../core/model/node-presence';
 import { isMajority, majorityOf } from '../../core/model/sizes';
-import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
   findNodeAt,
@@ -24,8 +22,6 @@ import {
   lagBytes,
   masterOf,
   observedRole,
-  promotedNodeIn,
-  promotedReplicaIn,
   refusesOurPassword,
   replicationOffsetOf,
   type Shard,
@@ -35,6 +31,8 @@ import {
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { vitalMachines } from '../create/placement';
+import { pauseMethodOf } from '../nodes/pause-commands';
+import { findFailingOverSentinel, shardFor } from '../nodes/shard-roles';
 import {
   type FailoverCandidate,
   type FailoverPlan,
@@ -44,7 +42,6 @@ import {
   PROMOTE_COMMAND,
   type PromoteMethod,
   type Promotion,
-  pauseMethodOf,
   replicaOfCommand,
   type SwitchPlan,
   saveRoleCommand,
@@ -98,13 +95,6 @@ function describeUnfitReason(node: NodeSnapshot, shard: Shard, snapshot: Topolog
   if (replication.link === 'down')
     return text('the replication link from {0} to its master is down', node.name);
   return undefined;
-}
-
-/** The shard that a master or replica belongs to. Without a node, the only shard; undefined if there are several. */
-export function shardFor(snapshot: TopologySnapshot, nodeId: string | undefined): Shard | undefined {
-  const { shards } = topologyStructure(snapshot);
-  if (nodeId === undefined) return shards.length === 1 ? shards[0] : undefined;
-  return shards.find((s) => s.master?.id === nodeId || s.replicas.some((r) => r.id === nodeId));
 }
 
 /** Whether more than half of the masters with slots answer. Otherwise no replica can be elected. */
@@ -220,34 +210,6 @@ function methodFor(snapshot: TopologySnapshot): SwitchPlan['method'] {
   if (snapshot.shape === 'cluster') return 'clusterFailover';
   if (snapshot.shape === 'replication') return 'switch';
   return allSentinelViews(snapshot).some((v) => v.view.otherSentinels.length > 0) ? 'announce' : 'monitor';
-}
-
-/** The name of a sentinel that is running a failover; undefined if there is none. */
-export function findFailingOverSentinel(snapshot: TopologySnapshot): string | undefined {
-  return allSentinelViews(snapshot).find(
-    ({ view }) =>
-      (view.failoverState || view.flags.includes('failover_in_progress')) &&
-      !isElectionFutile(view, snapshot) &&
-      !awaitsPromotedNode(view, snapshot),
-  )?.node;
-}
-
-/** A sentinel neither ends nor abandons a failover while the node that it has promoted is down (sentinel.c, sentinelFailoverDetectEnd). */
-function awaitsPromotedNode(view: SentinelView, snapshot: TopologySnapshot): boolean {
-  if (view.failoverState !== 'reconf_slaves') return false;
-  const promoted = promotedNodeIn(view, snapshot);
-  return promoted?.container
-    ? !isRunningAndConnected(promoted)
-    : promotedReplicaIn(view)?.flags.includes('s_down') === true;
-}
-
-/** A sentinel that has only ever seen a replica knows nobody to promote, yet goes on holding elections. */
-function isElectionFutile(view: SentinelView, snapshot: TopologySnapshot): boolean {
-  const monitored = findNodeAt(snapshot, view.masterIp, view.masterPort);
-  // Elections are also futile if all addresses that the sentinel knows are outdated.
-  // But if its master's address is that of a stopped container, that master may come back.
-  if (!monitored?.container && seesAllDataNodesDown(view)) return true;
-  return view.replicas.length === 0 && monitored !== undefined && observedRole(monitored) === 'replica';
 }
 
 /** Describes what prevents the sentinels from agreeing on a new master, if anything does. */

@@ -1,5 +1,5 @@
 import { killContainer } from '../../core/docker/containers/containers';
-import { startServerContainer } from '../../core/docker/containers/start-server';
+import { startServerContainer } from '../../core/docker/servers/start-server';
 import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
 import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { monitoredMasterName } from '../../core/model/health/node-health';
@@ -11,18 +11,14 @@ import { text } from '../../core/model/text';
 import { masterOf, observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import {
-  connectFailoverNodes,
-  type FailoverNode,
-  failWith,
-  readRole,
-  type Task,
-  wrapServerError,
-} from '../nodes/node-handle';
+import { releaseHolds } from '../holds/release-holds';
+import { recordConsent } from '../newest-copy/record-stop';
+import { connectFailoverNodes, type FailoverNode, readRole } from '../nodes/node-handle';
+import { failWith, wrapServerError } from '../nodes/server-errors';
+import { findFailingOverSentinel, shardFor } from '../nodes/shard-roles';
+import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { WriteBlocks } from '../nodes/write-blocks';
-import { recordConsent } from '../start-stop/newest-copy/record-stop';
-import { releaseHolds } from '../start-stop/release-holds';
+import { WriteBlocks } from '../write-pause/write-blocks';
 import { checkFailoverReadiness, probeReplicaOfRefusal, readConsequences } from './check-readiness';
 import { electReplica } from './cluster-failover';
 import {
@@ -33,7 +29,7 @@ import {
   type Promotion,
 } from './failover-plan';
 import { backUpOverwrittenNodes } from './keep-overwritten';
-import { findFailingOverSentinel, planPromotions, shardFor } from './plan-failover';
+import { planPromotions } from './plan-failover';
 import { rejoinAsReplicas, stillLoadingRemarks } from './rejoin-as-replica';
 import { prepareSavingRoles } from './save-roles';
 import {

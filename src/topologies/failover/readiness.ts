@@ -7,15 +7,15 @@ import {
   type ServerSettings,
 } from '../../core/model/config/server-settings';
 import { formatBytes } from '../../core/model/format';
+import type { NodeRef } from '../../core/model/node-ref';
+import { parseServerFacts } from '../../core/model/parse/info';
+import { type Text, text } from '../../core/model/text';
 import {
   describeFullBehavior,
   hasCompatibleLimit,
   isWithinReplicaAllowance,
   parseServerMemory,
-} from '../../core/model/memory-limits';
-import type { NodeRef } from '../../core/model/node-ref';
-import { parseServerFacts } from '../../core/model/parse/info';
-import { type Text, text } from '../../core/model/text';
+} from '../nodes/memory-limits';
 
 /** The settings and INFO fields that a data node reports right before a failover. */
 export interface FailoverParticipant extends ServerSettings {

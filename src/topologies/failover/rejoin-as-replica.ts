@@ -1,6 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
 import { replaceContainerFile } from '../../core/docker/files/file-owners';
 import { readPlainFile } from '../../core/docker/files/files';
+import { readStartup } from '../../core/docker/servers/read-startup';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import { applyConfigChange } from '../../core/model/config/edit';
 import { findSaveObstacle } from '../../core/model/config/saving';
@@ -9,7 +10,6 @@ import type { NodeRef } from '../../core/model/node-ref';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
-import { readStartup } from '../../core/startup/read-startup';
 import { readStartConfigs } from '../nodes/start-config';
 import { type StepLog, wasLoadingRemark } from './switch-roles';
 

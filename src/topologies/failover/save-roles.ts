@@ -2,9 +2,11 @@ import { type UnsavedChange, unsavedRemarks } from '../../core/model/config/savi
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type Text, text } from '../../core/model/text';
-import { type FailoverNode, failWith, type Task } from '../nodes/node-handle';
+import { REWRITE_COMMAND } from '../nodes/commands';
+import type { FailoverNode } from '../nodes/node-handle';
+import { failWith } from '../nodes/server-errors';
 import { readStartConfigs, saveSettings } from '../nodes/start-config';
-import { REWRITE_COMMAND } from './failover-plan';
+import type { Task } from '../nodes/task';
 
 /** Makes roles survive a restart. @returns remarks about the nodes where that was not possible */
 export type SaveRoles = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;

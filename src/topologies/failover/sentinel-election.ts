@@ -4,8 +4,9 @@ import { flatRepliesToMaps, flatReplyToMap } from '../../core/model/parse/sentin
 import { majorityOf } from '../../core/model/sizes';
 import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
+import type { RedisCommand } from '../nodes/commands';
 import type { FailoverNode } from '../nodes/node-handle';
-import { type HelloSender, helloCommand, type RedisCommand, voteRequestCommand } from './failover-plan';
+import { type HelloSender, helloCommand, voteRequestCommand } from './failover-plan';
 
 /**
  * Sentinels do not reveal their current epoch. They refuse to vote in an epoch that has passed, so later ones are

@@ -11,8 +11,9 @@ import { userAction } from '../../core/model/user-actions';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { readRemonitorCommands } from '../create/configure-sentinels';
-import { type FailoverNode, isHandleAt, readSentinelView, type Task } from '../nodes/node-handle';
+import { type FailoverNode, isHandleAt, readSentinelView } from '../nodes/node-handle';
 import { readSavedMonitorOptions, readSettings } from '../nodes/server-settings';
+import type { Task } from '../nodes/task';
 import { checkEachNode, checkUntilPassed } from '../verify/checks';
 import { announceMaster, chooseHelloSenders, requestEpoch, type SentinelGroup } from './sentinel-election';
 import {

@@ -9,24 +9,18 @@ import { userAction } from '../../core/model/user-actions';
 import { NoRoute } from '../../core/redis/dial';
 import { isLoading, NoReply, ServerError } from '../../core/redis/reply';
 import { poll, retry } from '../../core/wait';
+import { DROP_CLIENTS_COMMAND, type RedisCommand } from '../nodes/commands';
 import { type FailoverNode, readRole } from '../nodes/node-handle';
-import type { PauseStrategy, WritePause } from '../nodes/pause-writes';
+import { UNPAUSE_COMMAND } from '../nodes/pause-commands';
 import {
   checkEachNode,
   type RetryOptions,
   verifyReplicationLinks,
   verifyWriteReplicates,
 } from '../verify/checks';
+import type { PauseStrategy, WritePause } from '../write-pause/pause-writes';
 import { pauseUntilSynced, stillMasterFailure } from './catch-up';
-import {
-  DROP_CLIENTS_COMMAND,
-  type FailoverOutcome,
-  PROMOTE_COMMAND,
-  type RedisCommand,
-  replicaOfCommand,
-  type SwitchPlan,
-  UNPAUSE_COMMAND,
-} from './failover-plan';
+import { type FailoverOutcome, PROMOTE_COMMAND, replicaOfCommand, type SwitchPlan } from './failover-plan';
 import type { SaveRoles } from './save-roles';
 
 /**

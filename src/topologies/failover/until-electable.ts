@@ -1,15 +1,17 @@
 import { readLogTail } from '../../core/docker/containers/logs';
-import { parseLog, RUN_START_PATTERN } from '../../core/logs/parse-log';
 import { errorMessage, isFailure, warnOnError } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
+import { RUN_START_PATTERN } from '../../core/model/parse/last-run';
+import { parseLog } from '../../core/model/parse/parse-log';
 import type { NodeSnapshot, ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findNodeAt, requireContainer, votingMasters } from '../../core/model/topology';
 import { timeLimits } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
-import { querySetting } from '../compare-data/keyspace';
-import { failWith, isServerRequestError, type Task } from '../nodes/node-handle';
+import { querySetting } from '../nodes/keyspace';
+import { failWith, isServerRequestError } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_TAIL_LINES = 1000;

@@ -1,23 +1,23 @@
 /** Lists the writes that a topology has lost, or is about to lose, by command and key. Values are never listed. */
 
-import type { ActivityEntry } from '../../core/activity/entry';
 import { nodeNameFromId } from '../../core/activity/timeline-event';
 import type { Application } from '../../core/application';
 import { readContainerFile } from '../../core/docker/files/files';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import type { Backup } from '../../core/model/backup';
 import { Failure } from '../../core/model/failure';
-import { describeWrites } from '../../core/model/format';
 import { backupNameOf } from '../../core/model/losses/data-loss';
 import type { ReplicatedWrite } from '../../core/model/losses/own-writes';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
+import { describeWrites } from '../../core/model/write-count';
 import { storedEventText } from '../../core/stored/event-texts';
 import { parseWriteList, WRITE_LIST_FILE } from '../../core/stored/write-list-file';
+import { readUnreplicatedWrites } from '../backlog/read-own-writes';
 import { BACKUP_MOUNT_DIR, backupVolumeName } from '../backup/backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from '../backup/backup-volume';
 import { findHelperImage } from '../backup/export-backup';
-import { readUnreplicatedWrites } from './read-own-writes';
 import { type ReplacedMaster, replacedMasters } from './replaced-masters';
 
 export interface LostWritesReport {

@@ -5,8 +5,8 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
-import { waitForSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { TopologyReader } from '../../core/monitor/roles';
+import { waitForSlowNodes } from './await-slow-nodes';
 import { NotYet, waitUntil } from './wait';
 
 const LOADING_TIMEOUT_MS = 1_800_000;

@@ -1,6 +1,5 @@
-import { causedBy, errorMessage, Failure, isFailure } from '../../core/model/failure';
+import { Failure } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { OperationContext } from '../../core/model/operation-context';
 import { parseClusterView } from '../../core/model/parse/cluster-nodes';
 import { flatReplyToMap, parseSentinelView } from '../../core/model/parse/sentinel';
 import type {
@@ -11,23 +10,13 @@ import type {
   SentinelView,
   TopologySnapshot,
 } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
+import { text } from '../../core/model/text';
 import { hostOf, observedRole, requireContainer } from '../../core/model/topology';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
-import { NoRoute, type ServerTarget } from '../../core/redis/dial';
-import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
-
-/** The context that an operation passes to its steps. */
-export interface Work<Monitor = NodeControl> {
-  readonly monitor: Monitor;
-  readonly operation: OperationContext;
-}
-
-/** The context of an operation on one topology. Steps that need more than the snapshot has query the nodes again. */
-export interface Task<Monitor = NodeControl> extends Work<Monitor> {
-  readonly topology: TopologySnapshot;
-}
+import type { ServerTarget } from '../../core/redis/dial';
+import { type RedisReply, ServerError } from '../../core/redis/reply';
+import type { Task } from './task';
 
 /** A node and its topology, from a recent snapshot. */
 export interface NodeInTopology {
@@ -81,38 +70,6 @@ export async function readRole(
   const reply = await connection.run(['ROLE'], timeoutMs);
   return String(Array.isArray(reply) ? reply[0] : reply);
 }
-
-/** Whether a server could not be reached, did not reply, or refused a command. */
-export const isServerRequestError = (error: unknown): error is NoRoute | NoReply | ServerError =>
-  error instanceof NoRoute || error instanceof NoReply || error instanceof ServerError;
-
-/** Whether an error is neither a cancellation nor a defect. */
-export const isExpectedError = (error: unknown): boolean => isFailure(error) || isServerRequestError(error);
-
-/**
- * Wraps a connection or server error in a Failure that names the interrupted operation: such errors say what went
- * wrong, but not what was being attempted. Failures, cancellations and defects are returned unchanged.
- */
-export function wrapServerError(what: Text, error: unknown): unknown {
-  if (!isServerRequestError(error)) return error;
-  const nodePrefix = error instanceof NoReply && error.node ? `${error.node}: ` : '';
-  return new Failure(what, {
-    why: nodePrefix + errorMessage(error),
-    remedies: ['retry', 'showLog'],
-    cause: error,
-  });
-}
-
-/** {@link wrapServerError}, as the argument of `catch`. */
-export const failWith =
-  (what: Text) =>
-  (error: unknown): never => {
-    throw wrapServerError(what, error);
-  };
-
-/** Wraps any error of a step that can be repeated. */
-export const retryableFailure = (what: Text, cause: unknown): Failure =>
-  new Failure(what, { ...causedBy(cause), remedies: ['retry', 'showLog'] });
 
 /** Handles for all nodes of a topology. @throws Failure when a node has disappeared in the meantime */
 export function nodeHandles(monitor: ServerAccess, topology: TopologySnapshot): Promise<NodeHandle[]> {
@@ -250,15 +207,6 @@ export function singleMaster(nodes: readonly NodeHandle[]): NodeHandle {
       ),
     );
   return master;
-}
-
-/** A side effect that the user should know about. */
-export interface Remark {
-  /** Id of the node that was acted on. */
-  readonly node: string;
-  readonly what: Text;
-  /** Whether the remark says what became of data that only this node may have had. */
-  readonly isAboutData?: true;
 }
 
 /** @throws NoRoute, NoReply, ServerError */

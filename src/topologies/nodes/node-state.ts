@@ -1,6 +1,5 @@
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { debugOnError } from '../../core/model/failure';
-import { parseServerMemory, type ServerMemory } from '../../core/model/memory-limits';
 import type { Hold } from '../../core/model/observed/hold';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
@@ -8,10 +7,8 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { timeLimits } from '../../core/time-limits';
-import { cancelableDelay } from '../../core/wait';
-import { infoHasReached } from '../start-stop/master-data';
-import { isServerRequestError } from './node-handle';
+import { infoHasReached } from './master-data';
+import { isServerRequestError } from './server-errors';
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
 export async function readInfo(
@@ -42,29 +39,4 @@ export async function readHoldSetting(
   const value = flatReplyToMap(await connection.run(command))?.get(setting);
   if (value === undefined) throw new ServerError(`it has no setting ${setting}`);
   return value;
-}
-
-/** @throws NoRoute, NoReply, ServerError */
-export async function readMemory(connection: NodeConnection): Promise<ServerMemory> {
-  return parseServerMemory(parseInfo(String(await connection.run(['INFO'], timeLimits.slowReply))));
-}
-
-/** A cache that clients keep filling never stops evicting. */
-const EVICTION_TIMEOUT_MS = 5000;
-
-/**
- * Reads a server's memory once it has evicted what it has to, which it does in short bursts (evict.c,
- * performEvictions).
- * @throws NoRoute, NoReply, ServerError
- */
-export async function readMemoryAfterEviction(connection: NodeConnection): Promise<ServerMemory> {
-  const deadline = performance.now() + EVICTION_TIMEOUT_MS;
-  let memory = await readMemory(connection);
-  while (memory.limit > 0 && memory.used > memory.limit && performance.now() < deadline) {
-    const { evictedKeys } = memory;
-    await cancelableDelay(50);
-    memory = await readMemory(connection);
-    if (memory.evictedKeys === evictedKeys) break;
-  }
-  return memory;
 }

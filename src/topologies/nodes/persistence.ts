@@ -1,12 +1,12 @@
+import { readStartup } from '../../core/docker/servers/read-startup';
 import { errorMessage } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Persistence } from '../../core/model/spec';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
-import { readStartup } from '../../core/startup/read-startup';
 import { timeLimits } from '../../core/time-limits';
-import { failsToAppend } from '../start-stop/master-data';
+import { failsToAppend } from './master-data';
 import type { NodeInTopology } from './node-handle';
 
 /** The files that a server writes to disk while it runs. */

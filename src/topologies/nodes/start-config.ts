@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { editContainerFile } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { readPlainFile } from '../../core/docker/files/files';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { editContainerFile } from '../../core/docker/servers/start-server';
 import { type ConfigSetting, withSetting } from '../../core/model/config/edit';
 import { findSaveObstacle, type SaveObstacle, type StartConfig } from '../../core/model/config/saving';
 import { Failure } from '../../core/model/failure';
@@ -12,7 +13,6 @@ import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot'
 import { hasContainer, observedRole } from '../../core/model/topology';
 import type { EngineAccess, NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { OFFICIAL_ENTRY_POINT } from '../../core/startup/images';
-import { readStartup } from '../../core/startup/read-startup';
 import { settleAll } from './wait';
 
 export interface NodeStartConfig extends StartConfig {

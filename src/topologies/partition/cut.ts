@@ -1,6 +1,5 @@
 /** Makes and removes a partition, and leaves all else to the servers. The caller holds the topology's lock. */
 
-import { editContainerFile } from '../../core/docker/containers/start-server';
 import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
 import { PARTITION_LOOPBACK } from '../../core/docker/networks/observed-cut';
 import {
@@ -15,6 +14,7 @@ import {
   removePartitionRecord,
   writePartitionRecord,
 } from '../../core/docker/records/partition-records';
+import { editContainerFile } from '../../core/docker/servers/start-server';
 import { withSetting } from '../../core/model/config/edit';
 import { DATA_CONF_PATH } from '../../core/model/config/node-paths';
 import { Failure, requireExisting, throwIfCancelled, warnOnError } from '../../core/model/failure';
@@ -27,13 +27,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole, replicationOf, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import {
-  failWith,
-  isServerRequestError,
-  openDedicatedConnection,
-  type Work,
-  wrapServerError,
-} from '../nodes/node-handle';
+import { openDedicatedConnection } from '../nodes/node-handle';
+import { failWith, isServerRequestError, wrapServerError } from '../nodes/server-errors';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { type PartitionPlan, replaceableMasters } from './plan-partition';
 import { assertCanSetRoutes, removeRouteHelpers, setRoutes } from './routes';

@@ -5,14 +5,14 @@ import type { Backup } from '../../core/model/backup';
 import { Failure, NOTHING_CHANGED } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
 import { countUnreplicatedWrites } from '../../core/model/losses/own-writes';
-import { refuseLoss } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
+import { readUnreplicatedWrites } from '../backlog/read-own-writes';
 import { backUpNode, discardBackup } from '../backup/create-backup';
-import { readUnreplicatedWrites } from '../lost-writes/read-own-writes';
-import type { Task } from '../nodes/node-handle';
-import { ShardReader } from '../start-stop/newest-copy/shard-reader';
+import { ShardReader } from '../newest-copy/shard-reader';
+import type { Task } from '../nodes/task';
 import { otherNodesInShard } from './plan-heal';
 
 export interface NodeBackup {

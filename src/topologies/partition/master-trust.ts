@@ -8,7 +8,8 @@ import { flatReplyToMap, parseSentinelView } from '../../core/model/parse/sentin
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { isNodeAt, observedRole, sentinelViewsOf } from '../../core/model/topology';
 import type { NodeConnection } from '../../core/redis/connection';
-import { isServerRequestError, type Task } from '../nodes/node-handle';
+import { isServerRequestError } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 
 /**

@@ -1,6 +1,5 @@
-import type { ActivityEntry } from '../../core/activity/entry';
 import type { Application } from '../../core/application';
-import { describeWrites, type WriteCount } from '../../core/model/format';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import { countUnreplicatedWrites } from '../../core/model/losses/own-writes';
 import { joinNames } from '../../core/model/node-names';
 import { hasProcess } from '../../core/model/node-presence';
@@ -10,8 +9,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
+import { describeWrites, type WriteCount } from '../../core/model/write-count';
 import { selectNode } from '../../core/select-node';
-import { readUnreplicatedWrites } from '../lost-writes/read-own-writes';
+import { readUnreplicatedWrites } from '../backlog/read-own-writes';
 import { settleAll } from '../nodes/wait';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';

@@ -4,8 +4,10 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { pauseCommands, UNPAUSE_COMMAND } from '../failover/failover-plan';
-import { failWith, openDedicatedConnection, type Task } from '../nodes/node-handle';
+import { openDedicatedConnection } from '../nodes/node-handle';
+import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { failWith } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 
 /**

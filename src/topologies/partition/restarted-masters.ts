@@ -12,7 +12,6 @@ import {
   readPartitionRecord,
   removePartitionRecord,
 } from '../../core/docker/records/partition-records';
-import { TopologyBusy } from '../../core/locks/topology-locks';
 import { startableNodes } from '../../core/model/capabilities';
 import { ignoreErrors } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
@@ -20,6 +19,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, replicationOf } from '../../core/model/topology';
+import { TopologyBusy } from '../../core/sessions/topology-locks';
 import { settleAll } from '../nodes/wait';
 import { runOperation } from '../run-operation';
 import { backupsSince, type NodeBackup } from './heal-backups';

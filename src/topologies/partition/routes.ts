@@ -11,11 +11,11 @@ import {
 } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { execInContainer } from '../../core/docker/exec/exec';
-import { LABEL, writeTopologyLabels } from '../../core/docker/labels';
 import { Failure } from '../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
+import { LABEL, writeTopologyLabels } from '../../core/stored/labels';
 
 /**
  * SIOCADDRT and SIOCDELRT take a `struct rtentry`: a long, three socket addresses, and the flags, here RTF_UP, RTF_HOST and

@@ -1,8 +1,8 @@
 /** Brings back the nodes that were killed, stopped or removed during a partition, in which `start` is refused. */
 
-import { startServerContainer } from '../../core/docker/containers/start-server';
 import type { PartitionRecord } from '../../core/docker/records/partition-records';
 import { readSentinelPauses } from '../../core/docker/records/take-down-records';
+import { startServerContainer } from '../../core/docker/servers/start-server';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import { startableNodes } from '../../core/model/capabilities';
 import { reportsClusterDown } from '../../core/model/cluster-facts';
@@ -10,7 +10,7 @@ import { outageOf } from '../../core/model/health/outage';
 import { joinFirstNames } from '../../core/model/node-names';
 import { hasProcess, isRunningAndConnected } from '../../core/model/node-presence';
 import { areSeparated } from '../../core/model/observed/partition';
-import { LossRefused } from '../../core/model/operation-context';
+import { LossRefused } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -24,12 +24,13 @@ import {
 import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
 import { poll } from '../../core/wait';
-import type { Remark, Task, Work } from '../nodes/node-handle';
+import { failsOverByItself, holdReplica } from '../holds/holds';
+import { releaseHolds } from '../holds/release-holds';
+import type { Remark } from '../nodes/remark';
+import type { Task, Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
-import { failsOverByItself, holdReplica } from '../start-stop/holds';
 import { findStoppedNodeIds, startNodes, stopAndRebuild } from '../start-stop/lifecycle';
 import { resumeSentinels } from '../start-stop/misled-sentinels';
-import { releaseHolds } from '../start-stop/release-holds';
 import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-return';
 import { confirmStarted } from '../verify/node-states';
 import { replacementOf, winnerFor } from './plan-heal';

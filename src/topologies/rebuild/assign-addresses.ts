@@ -1,8 +1,8 @@
-import { editContainerFile } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
-import { isInSubnet, subnetAddresses } from '../../core/model/addresses/addresses';
+import { editContainerFile } from '../../core/docker/servers/start-server';
+import { isInSubnet, subnetAddresses } from '../../core/model/addresses/subnets';
 import { CLUSTER_FILE, configurationFile } from './left-nodes';
 
 /** A node, with or without a container of its own. */

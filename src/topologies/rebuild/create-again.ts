@@ -5,7 +5,7 @@ import { choosePorts, releasePorts } from '../create/choose-ports';
 import { createTopology, type LoadData } from '../create/create-topology';
 import { createSecrets } from '../create/new-secrets';
 import { formatPortRange } from '../create/spec-summary';
-import type { Task } from '../nodes/node-handle';
+import type { Task } from '../nodes/task';
 import { removeByLabel } from '../removal/remove-topology';
 import { assertCreatorGone, readSpecIfUnused } from './unused-remains';
 

@@ -9,9 +9,9 @@ import { text } from '../../core/model/text';
 import { readConfiguration } from '../../core/startup/configuration';
 import type { NodeVolume } from '../../core/stored/node-volumes';
 import type { NodeFiles } from '../../core/stored/recover-labels';
-import { readSnapshotHeader } from '../backup/snapshots/decode-snapshot';
-import { confFileName } from '../create/server-config';
+import { readSnapshotHeader } from '../data-files/decode-snapshot';
 import { NotYet, waitUntil } from '../nodes/wait';
+import { confFileName } from '../server-config/server-config';
 
 /** A node without a container, as its volume shows it. */
 export interface OrphanedNode extends NodeFiles {

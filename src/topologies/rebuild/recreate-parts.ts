@@ -4,22 +4,12 @@ import {
   isRunningOrPaused,
 } from '../../core/docker/containers/container-row';
 import {
-  type ContainerSettings,
   createContainer,
   inspectContainer,
   removeContainer,
   toContainerLimits,
 } from '../../core/docker/containers/containers';
-import { recreateInHolderNetwork } from '../../core/docker/containers/replace-container';
-import { editContainerFile } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
-import {
-  LABEL,
-  type NodeLabels,
-  type TopologyLabels,
-  writeNodeLabels,
-  writeTopologyLabels,
-} from '../../core/docker/labels';
 import {
   createTopologyNetwork,
   listTopologyNetworks,
@@ -27,14 +17,24 @@ import {
   removeNetwork,
 } from '../../core/docker/networks/networks';
 import { createNetworkHolder } from '../../core/docker/networks/shared-network';
+import { recreateInHolderNetwork } from '../../core/docker/servers/replace-container';
+import { editContainerFile } from '../../core/docker/servers/start-server';
 import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
+import type { ContainerSettings } from '../../core/model/container-settings';
 import type { OperationContext } from '../../core/model/operation-context';
 import { networkHolderName } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
+import {
+  LABEL,
+  type NodeLabels,
+  type TopologyLabels,
+  writeNodeLabels,
+  writeTopologyLabels,
+} from '../../core/stored/labels';
 import { chooseSharedPorts } from '../create/choose-ports';
-import { withBusSetting } from '../create/cluster-bus';
-import { serverCommand } from '../create/server-config';
+import { withBusSetting } from '../server-config/cluster-bus';
+import { serverCommand } from '../server-config/server-config';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { assignAddresses } from './assign-addresses';
 import type { OrphanedNode } from './left-nodes';

@@ -3,7 +3,6 @@ import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { connectionProblemOf } from '../../core/docker/engine-errors';
-import { LABEL } from '../../core/docker/labels';
 import { listTopologyNetworks, removeNetwork } from '../../core/docker/networks/networks';
 import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { revokeWorkLeases } from '../../core/locks/work-lease';
@@ -13,6 +12,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
+import { LABEL } from '../../core/stored/labels';
 import { forEachLimit, settleAll } from '../nodes/wait';
 
 /** The topology was removed, except for its parts on machines of a Swarm that do not respond. */

@@ -1,18 +1,14 @@
 import type { Engine } from '../../core/docker/engine';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
-import { subnetAddresses } from '../../core/model/addresses/addresses';
+import { subnetAddresses } from '../../core/model/addresses/subnets';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
+import type { AddressAllocation } from '../create/address-allocation';
 import { allocateSparePorts, firstFreePort, highestPort } from '../create/choose-ports';
-import {
-  type AdditionRequest,
-  type AddressAllocation,
-  additionObstacle,
-  requestedNodeCount,
-} from './plan-addition';
+import { type AdditionRequest, additionObstacle, requestedNodeCount } from './plan-addition';
 
 /** First sentinel port for a topology without sentinels. */
 const FIRST_SENTINEL_PORT = 26_379;

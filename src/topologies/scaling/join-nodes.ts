@@ -13,12 +13,13 @@ import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spe
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { removeUnwantedSnapshots } from '../backup/snapshots/data-files';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduceSentinels, monitorMaster } from '../create/configure-sentinels';
 import { markComplete, VERIFICATION_TIMEOUT_MS } from '../create/create-topology';
+import { removeUnwantedSnapshots } from '../data-files/discard-sync-snapshots';
 import { cliCommand } from '../nodes/cli-command';
-import { isDataHandle, type NodeHandle, remainingNodes, singleMaster, type Task } from '../nodes/node-handle';
+import { isDataHandle, type NodeHandle, remainingNodes, singleMaster } from '../nodes/node-handle';
+import type { Task } from '../nodes/task';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { checkTopology } from '../verify/verify-topology';
 import {

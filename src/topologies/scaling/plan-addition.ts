@@ -8,10 +8,12 @@ import { defaultSpec, type SentinelSpec, type Spec } from '../../core/model/spec
 import { type Text, text } from '../../core/model/text';
 import { hostOf, mastersOf, observedRole, sentinelNodes } from '../../core/model/topology';
 import { MAX_NODES } from '../../core/model/validate-spec';
-import { machineToWaitFor, placeNodes } from '../create/placement';
+import type { AddressAllocation } from '../create/address-allocation';
+import { placeNodes } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
+import { machineToWaitFor } from '../create/unseen-machines';
 import { type FailoverStep, setQuorumStep, stepOn } from '../failover/failover-plan';
-import { findFailingOverSentinel } from '../failover/plan-failover';
+import { findFailingOverSentinel } from '../nodes/shard-roles';
 
 export type AdditionRequest =
   /** A master without slots, and its replicas. */
@@ -29,14 +31,6 @@ export type AdditionRequest =
       /** Applies to all sentinels, including existing ones. */
       readonly quorum: number;
     };
-
-/** Free addresses and ports on the engine, one of each per new node. */
-export interface AddressAllocation {
-  readonly addresses: readonly string[];
-  readonly ports: readonly number[];
-  /** The machines of a Swarm that respond; none for a single engine. */
-  readonly machines: readonly string[];
-}
 
 /** Everything that an addition will do, as plain data. */
 export interface AdditionPlan {

@@ -21,7 +21,8 @@ import {
 } from '../../core/model/topology';
 import { vitalMachines } from '../create/placement';
 import { type FailoverStep, nodeRef, setQuorumStep, stepOn } from '../failover/failover-plan';
-import { findFailingOverSentinel, successorIn } from '../failover/plan-failover';
+import { successorIn } from '../failover/plan-failover';
+import { findFailingOverSentinel } from '../nodes/shard-roles';
 import { planMoves } from '../slots/plans/plan-migration';
 import { describeLastCopyLoss } from './last-copy';
 

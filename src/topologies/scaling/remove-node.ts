@@ -2,7 +2,6 @@ import type { MigrationRegistry } from '../../core/activity/running-migrations';
 import { removeContainer, stopContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
-import { LABEL } from '../../core/docker/labels';
 import { removeVolume } from '../../core/docker/volumes/volumes';
 import { assertChecks } from '../../core/model/checks';
 import { ownSlots } from '../../core/model/cluster-facts';
@@ -17,7 +16,8 @@ import {
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
-import { NEVER_ABORTED, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -25,6 +25,7 @@ import { observedRole, requireContainer, runIdOf, topologyStructure } from '../.
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { isLoading } from '../../core/redis/reply';
+import { LABEL } from '../../core/stored/labels';
 import { waitForLinkUp } from '../create/configure-replication';
 import { markComplete, VERIFICATION_TIMEOUT_MS } from '../create/create-topology';
 import { waitForClusterAgreement } from '../create/form-cluster';
@@ -35,11 +36,10 @@ import {
   type RemovedNode,
   readClusterView,
   remainingNodes,
-  type Task,
   toRemovedNode,
-  type Work,
-  wrapServerError,
 } from '../nodes/node-handle';
+import { wrapServerError } from '../nodes/server-errors';
+import type { Task, Work } from '../nodes/task';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { preserveNonKeyData } from '../slots/carry-beside-keys';
 import { type MoveOptions, moveSlots } from '../slots/move-slots';

@@ -1,5 +1,5 @@
-import { editContainerFile } from '../../core/docker/containers/start-server';
 import { readContainerFile } from '../../core/docker/files/files';
+import { editContainerFile } from '../../core/docker/servers/start-server';
 import { sentinelPasswordLines, supportsSentinelAcl } from '../../core/model/config/acl';
 import { parseDirectives } from '../../core/model/config/directives';
 import { SENTINEL_CONF_PATH } from '../../core/model/config/node-paths';
@@ -13,7 +13,7 @@ import { hasContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { admitsEveryone } from '../../core/stored/node-files';
-import { isExpectedError } from '../nodes/node-handle';
+import { isExpectedError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
 import { readServerVersion } from './inspect-image';
 import { utf8AsLatin1 } from './node-config';

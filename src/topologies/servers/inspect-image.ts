@@ -1,6 +1,5 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { runInTemporaryContainer } from '../../core/docker/containers/helper-container';
-import { readBundledModules } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { readFolderOwner } from '../../core/docker/files/file-owners';
 import { readPlainFile } from '../../core/docker/files/files';
@@ -12,8 +11,8 @@ import {
   withProbeContainer,
 } from '../../core/docker/images/images';
 import { pullImage } from '../../core/docker/images/pull-image';
-import { LABEL } from '../../core/docker/labels';
 import { askOncePerImage } from '../../core/docker/records/image-records';
+import { readBundledModules } from '../../core/docker/servers/start-server';
 import { moduleCleanupEntryPoint, moduleConf } from '../../core/model/config/bundled-modules';
 import { bundledSearchNeedsRelay, relayingEntryPoint } from '../../core/model/config/loopback-relay';
 import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
@@ -26,6 +25,7 @@ import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { isBoolean, listOf, matching, objectWith, oneOf, optional } from '../../core/model/util/guards';
 import { isRecord } from '../../core/model/util/json';
+import { LABEL } from '../../core/stored/labels';
 
 /** Makes sure that the engine has an image, pulling it if necessary. @throws Failure, Cancelled */
 export async function ensureImage(engine: Engine, image: string, operation: OperationContext): Promise<void> {

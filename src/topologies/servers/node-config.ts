@@ -1,6 +1,5 @@
 import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
-import type { TarFile } from '../../core/docker/files/tar';
 import { withoutBundledModules } from '../../core/model/config/bundled-modules';
 import { directiveLines, parseDirectives } from '../../core/model/config/directives';
 import { applyConfigChange, type ConfigChange, changedDirectives } from '../../core/model/config/edit';
@@ -14,21 +13,22 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
+import type { TarFile } from '../../core/model/util/tar-file';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { isDataNode, needsImage, type RestartChange } from '../apply/rolling-restart/restart-plan';
-import type { SettingValues } from '../apply/settings';
-import { withBusSetting } from '../create/cluster-bus';
+import { REWRITE_COMMAND } from '../nodes/commands';
+import { failWith } from '../nodes/server-errors';
+import { withBusSetting } from '../server-config/cluster-bus';
 import {
   confFileName,
   dataAuthLines,
   samePasswordForAllUsers,
   sentinelAuthLines,
-} from '../create/server-config';
-import { REWRITE_COMMAND } from '../failover/failover-plan';
-import { failWith } from '../nodes/node-handle';
+} from '../server-config/server-config';
 import { PRIVATE_FILE, readImageStartOptions, readServerVersion } from './inspect-image';
+import type { SettingValues } from './node-change';
+import { isDataNode, needsImage, type RestartChange } from './node-change';
 import { runningImage } from './running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */

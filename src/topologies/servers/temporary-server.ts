@@ -9,13 +9,13 @@ import type { Engine } from '../../core/docker/engine';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
-import { hasLoggedFatalError } from '../../core/model/rdb/load-failure';
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { serverTarget } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
+import { hasLoggedFatalError } from '../nodes/load-failure';
 import { NotYet, waitUntil } from '../nodes/wait';
 
 /** Loading several gigabytes takes a while. */

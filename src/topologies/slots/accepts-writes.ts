@@ -4,7 +4,7 @@ import { type Text, text } from '../../core/model/text';
 import { type RedisCommand, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
-import { failWith } from '../nodes/node-handle';
+import { failWith } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
 import type { CountedMove } from './count-keys';
 import type { MigrationNode, MigrationNodes } from './migration-node';

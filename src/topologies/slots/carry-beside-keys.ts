@@ -5,7 +5,8 @@
 import { ownSlots } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
 import { joinNames } from '../../core/model/node-names';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { MigrationMethod } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -14,14 +15,14 @@ import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { functionLoadCommands, listSearchIndexes, readNonKeyData } from '../compare-data/beside-keys';
-import { tryInDatabase } from '../compare-data/keyspace';
+import type { NonKeyData } from '../compare-data/libraries-and-indexes';
+import { tryInDatabase } from '../nodes/keyspace';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import type { MigrationContext } from './migrate';
 import { MigrationNodes, toNamedConnection } from './migration-node';
 import type { MoveEnds } from './plans/migration-method';
 import {
   NON_KEY_DATA_LOSS_ADVICE,
-  type NonKeyData,
   type NonKeyDataPlan,
   type NonKeyDataTransfer,
   planNonKeyDataPreservation,

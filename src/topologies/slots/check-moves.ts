@@ -1,11 +1,13 @@
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { MigrationMethod, SlotMove } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { listSearchIndexes } from '../compare-data/beside-keys';
-import { failWith, type Task } from '../nodes/node-handle';
+import { failWith } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
 import { assertAcceptWrites, probeWriteRefusal } from './accepts-writes';
 import { copyNonKeyData, planNonKeyDataCopy, preserveNonKeyData } from './carry-beside-keys';
 import { type CountedMove, countKeysOfMoves } from './count-keys';

@@ -5,7 +5,7 @@ import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { text } from '../../core/model/text';
 import { type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { failWith } from '../nodes/node-handle';
+import { failWith } from '../nodes/server-errors';
 import { countKeysInSlots } from './count-keys';
 import { type MigrationNode, setSlotStates } from './migration-node';
 

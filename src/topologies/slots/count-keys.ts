@@ -8,7 +8,7 @@ import {
   sumOverDatabases,
 } from '../../core/redis/queries/query-evidence';
 import { timeLimits } from '../../core/time-limits';
-import { retryableFailure } from '../nodes/node-handle';
+import { retryableFailure } from '../nodes/server-errors';
 import type { MigrationNode } from './migration-node';
 import type { CountedSlot } from './plans/migration-method';
 

@@ -4,7 +4,7 @@ import { parseInfo } from '../../core/model/parse/info';
 import { formatSlots, toSlotRanges } from '../../core/model/slot-ranges';
 import { type Text, text } from '../../core/model/text';
 import { timeLimits } from '../../core/time-limits';
-import { wrapServerError } from '../nodes/node-handle';
+import { wrapServerError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
 import { countKeysInSlots } from './count-keys';
 import {

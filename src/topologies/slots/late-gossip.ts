@@ -4,7 +4,7 @@ import { text } from '../../core/model/text';
 import { openClient } from '../../core/redis/open-client';
 import { isReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { wrapServerError } from '../nodes/node-handle';
+import { wrapServerError } from '../nodes/server-errors';
 import { NotYet, waitUntil } from '../nodes/wait';
 import type { MigrationNode } from './migration-node';
 

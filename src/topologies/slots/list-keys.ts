@@ -1,8 +1,8 @@
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { replyItems } from '../compare-data/keyspace';
-import { retryableFailure } from '../nodes/node-handle';
+import { replyItems } from '../nodes/keyspace';
+import { retryableFailure } from '../nodes/server-errors';
 import type { MigrationNode } from './migration-node';
 import type { SlotListing } from './target-limits';
 

@@ -4,7 +4,7 @@ import { keySlotOfBytes } from '../../core/model/slots/key-slot';
 import type { NodeConnection } from '../../core/redis/connection';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { readMemory } from '../nodes/node-state';
+import { readMemory } from '../nodes/read-memory';
 import { type CountedMove, totalKeysOf } from './count-keys';
 import type { MigrationNode } from './migration-node';
 

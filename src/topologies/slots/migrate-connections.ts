@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { type BytesReply, ConnectionLost, type RedisCommand, type ServerError } from '../../core/redis/reply';
-import { retryableFailure } from '../nodes/node-handle';
+import { retryableFailure } from '../nodes/server-errors';
 import { MAX_RESENDS, type MigrationNode } from './migration-node';
 import type { MigrateCallSizer, MigrationPace } from './plans/migration-method';
 

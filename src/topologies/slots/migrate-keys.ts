@@ -4,7 +4,7 @@ import type { Login } from '../../core/model/secrets';
 import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
 import { type BytesReply, ConnectionLost, NoReply, ServerError } from '../../core/redis/reply';
-import { retryableFailure } from '../nodes/node-handle';
+import { retryableFailure } from '../nodes/server-errors';
 import { type KeysInDoubt, remainingKeysCommand } from './keys-in-doubt';
 import type { MigrateConnections } from './migrate-connections';
 import type { MigrationNode } from './migration-node';

@@ -9,7 +9,7 @@ import { hostOf, masterOf, observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
-import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/queries/questions';
+import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/questions';
 import {
   type BytesReply,
   ConnectionLost,
@@ -18,8 +18,8 @@ import {
   ServerError,
 } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import type { ConnectedServer } from '../compare-data/keyspace';
-import { failWith } from '../nodes/node-handle';
+import type { ConnectedServer } from '../nodes/keyspace';
+import { failWith } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
 import { FAST_PACE } from './plans/migration-method';
 

@@ -1,6 +1,12 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { errorMessage } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
+import type { OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { hasContainer, masterOf } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
 import {
   describeContainerMemoryShortage,
   describeEvictions,
@@ -9,13 +15,8 @@ import {
   importOverhead,
   isFullCache,
   type ServerMemory,
-} from '../../core/model/memory-limits';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
-import type { TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
-import { hasContainer, masterOf } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
-import { readMemory, readMemoryAfterEviction } from '../nodes/node-state';
+} from '../nodes/memory-limits';
+import { readMemory, readMemoryAfterEviction } from '../nodes/read-memory';
 import { settleAll } from '../nodes/wait';
 import { type CountedMove, totalKeysOf } from './count-keys';
 import { measureSlots } from './measure-slots';

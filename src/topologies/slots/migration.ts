@@ -3,7 +3,8 @@ import { assertActionPossible } from '../../core/model/conditions';
 import { Cancelled, describeWithCause, errorMessage, Failure } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import { closeSlotsEffects, slotMoveEffects } from '../../core/model/health/effects';
-import { LossRefused, type OperationContext } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { LossRefused } from '../../core/model/refuse-loss';
 import { countSlots, formatSlots } from '../../core/model/slot-ranges';
 import {
   describeMigrationResult,

@@ -5,7 +5,7 @@ import { formatSlots, toSlotRanges } from '../../core/model/slot-ranges';
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { readMemory } from '../nodes/node-state';
+import { readMemory } from '../nodes/read-memory';
 import { printableKey } from './migrate-keys';
 import type { MigrationNode } from './migration-node';
 import type { CountedSlot } from './plans/migration-method';

@@ -11,7 +11,7 @@ import {
   runInDatabase,
   scanKeys,
   tryInDatabase,
-} from '../compare-data/keyspace';
+} from '../nodes/keyspace';
 import { type CountedMove, totalKeysOf } from './count-keys';
 import { printableKey } from './migrate-keys';
 import { type MigrationNode, type MigrationNodes, toNamedConnection } from './migration-node';

@@ -1,13 +1,15 @@
 import { Failure, warnOnError } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { isServerRequestError, type NodeInTopology, type Work } from '../nodes/node-handle';
+import type { NodeInTopology } from '../nodes/node-handle';
 import { readPersistence } from '../nodes/persistence';
+import { isServerRequestError } from '../nodes/server-errors';
 import { describeStrandedKeyLoss } from '../nodes/stranded-keys';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { saveUnpaused } from './quiet-server';
 

@@ -6,11 +6,12 @@ import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { cancelableDelay } from '../../core/wait';
-import { isServerRequestError, type Work } from '../nodes/node-handle';
+import { nodeIdsInSameContainers, shardsOf } from '../newest-copy/find-shards';
 import { readInfo } from '../nodes/node-state';
+import { isServerRequestError } from '../nodes/server-errors';
+import type { Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../servers/temporary-server';
-import { nodeIdsInSameContainers, shardsOf } from './newest-copy/find-shards';
 
 /** A replica tries to connect once a second, and an attempt at the address of a stopped container takes three. */
 const CONNECT_TIMEOUT_MS = 10_000;

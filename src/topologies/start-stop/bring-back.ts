@@ -2,10 +2,10 @@ import { readTakeDownRecords } from '../../core/docker/records/take-down-records
 import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { NodeControl } from '../../core/monitor/roles';
-import type { Remark } from '../nodes/node-handle';
+import { topologiesWithNodes } from '../newest-copy/find-shards';
+import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
-import { topologiesWithNodes } from './newest-copy/find-shards';
-import type { StartNodesOptions } from './newest-copy/prepare-starts';
+import type { StartNodesOptions } from './prepare-starts';
 import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-return';
 
 /** Starts, unpauses or reconnects the containers of some nodes. A paused one may have been ended meanwhile. */

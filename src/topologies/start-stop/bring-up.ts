@@ -13,7 +13,6 @@ import { render, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
 import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
-import { refuseWhileRestoring } from '../backup/lockout/admit-clients';
 import { choosePorts } from '../create/choose-ports';
 import { waitForServer } from '../create/configure-replication';
 import { configureServers } from '../create/configure-servers';
@@ -23,8 +22,11 @@ import {
   markComplete,
   VERIFICATION_TIMEOUT_MS,
 } from '../create/create-topology';
-import { refreshTimeSeries } from '../nodes/modules';
-import { nodeHandles, type Remark } from '../nodes/node-handle';
+import { releaseHolds } from '../holds/release-holds';
+import { refuseWhileRestoring } from '../lockout/admit-clients';
+import { nodeHandles } from '../nodes/node-handle';
+import { refreshTimeSeries } from '../nodes/refresh-time-series';
+import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { beyondRepairFailure } from '../rebuild/rebuild-topology';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
@@ -33,7 +35,6 @@ import { confirmStarted } from '../verify/node-states';
 import { checkContainersRunning, checkTopology, verifyRunningNodes } from '../verify/verify-topology';
 import { startNodes, stopAndRebuild } from './lifecycle';
 import { resumeSentinels } from './misled-sentinels';
-import { releaseHolds } from './release-holds';
 
 /** Restarted servers load their data, and replicas reconnect. */
 const READY_TIMEOUT_MS = 60_000;

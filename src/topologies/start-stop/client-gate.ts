@@ -1,6 +1,7 @@
 import { isBuiltInEngine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
 import { type FreezeRecord, forgetEndedAbsences } from '../../core/docker/records/absence-records';
+import type { Startup } from '../../core/docker/servers/read-startup';
 import { warnOnError } from '../../core/model/failure';
 import { hasProcess, isPaused } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -9,12 +10,11 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { otherNodesInContainer, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import type { Startup } from '../../core/startup/read-startup';
-import { pauseCommands, UNPAUSE_COMMAND } from '../failover/failover-plan';
-import { isServerRequestError } from '../nodes/node-handle';
+import { readFreezeRecord, readNodeStartup } from '../newest-copy/read-member';
+import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { isServerRequestError } from '../nodes/server-errors';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { endIsolation, isolateContainer } from './isolation';
-import { readFreezeRecord, readNodeStartup } from './newest-copy/read-member';
 
 /** A cluster node hears of its successor with the first message from any other node. */
 const DEMOTION_TIMEOUT_MS = 15_000;

@@ -4,12 +4,13 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { shardFor } from '../failover/plan-failover';
-import { isServerRequestError, type Task } from '../nodes/node-handle';
+import { type DataVerdict, infoHasReached, judgeRestart, positionFromInfo } from '../nodes/master-data';
 import { readInfo } from '../nodes/node-state';
+import { isServerRequestError } from '../nodes/server-errors';
+import { shardFor } from '../nodes/shard-roles';
+import type { Task } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../servers/temporary-server';
-import { type DataVerdict, infoHasReached, judgeRestart, positionFromInfo } from './master-data';
 
 /** A master just before it stopped. */
 export interface MasterStateAtStop {

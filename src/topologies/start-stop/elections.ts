@@ -9,9 +9,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findNodeAt, masterChosenBySentinels, masterOf, votingMasters } from '../../core/model/topology';
 import { waitWhile } from '../../core/wait';
-import { findFailingOverSentinel } from '../failover/plan-failover';
 import { isBeforePromotion } from '../failover/sentinel-reset';
-import type { Task } from '../nodes/node-handle';
+import { findFailingOverSentinel } from '../nodes/shard-roles';
+import type { Task } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
 
 /** Within this time, sentinels complete or abandon a failover that is in progress. */

@@ -8,22 +8,17 @@ import { type Text, text } from '../../core/model/text';
 import { masterOf, rootMaster } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { backUpNode } from '../backup/create-backup';
-import {
-  DROP_CLIENTS_COMMAND,
-  FOLLOW_NOBODY_COMMAND,
-  nodeRef,
-  pauseCommands,
-  REWRITE_COMMAND,
-  replicaOfCommand,
-  UNPAUSE_COMMAND,
-} from '../failover/failover-plan';
+import { FOLLOW_NOBODY_COMMAND, nodeRef, replicaOfCommand } from '../failover/failover-plan';
 import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
 import { StepLog } from '../failover/switch-roles';
-import { type Task, wrapServerError } from '../nodes/node-handle';
+import { hasBeenMaster, inspectNode, withInfoReply } from '../newest-copy/read-member';
+import { DROP_CLIENTS_COMMAND, REWRITE_COMMAND } from '../nodes/commands';
 import { readInfo } from '../nodes/node-state';
+import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { wrapServerError } from '../nodes/server-errors';
 import { readSettings } from '../nodes/server-settings';
-import { WriteBlocks } from '../nodes/write-blocks';
-import { hasBeenMaster, inspectNode, withInfoReply } from './newest-copy/read-member';
+import type { Task } from '../nodes/task';
+import { WriteBlocks } from '../write-pause/write-blocks';
 import { masterRefForSentinels } from './roles-at-start';
 
 /**

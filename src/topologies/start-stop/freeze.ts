@@ -16,10 +16,11 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { areWritesPaused } from '../../core/redis/queries/query-access';
 import { timeLimits } from '../../core/time-limits';
-import { pauseCommands, UNPAUSE_COMMAND } from '../failover/failover-plan';
-import { isExpectedError, type NodeInTopology } from '../nodes/node-handle';
-import { failsOverByItself } from './holds';
-import { shardsOf } from './newest-copy/find-shards';
+import { failsOverByItself } from '../holds/holds';
+import { shardsOf } from '../newest-copy/find-shards';
+import type { NodeInTopology } from '../nodes/node-handle';
+import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { isExpectedError } from '../nodes/server-errors';
 
 /** If the server is not frozen within this time, as when our process has died, its writes resume. */
 const FREEZE_TIMEOUT_MS = 2000;

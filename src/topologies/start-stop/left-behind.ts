@@ -2,15 +2,15 @@
 
 import type { Application } from '../../core/application';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
-import { TopologyBusy } from '../../core/locks/topology-locks';
 import { holdsIn } from '../../core/model/copies/take-down-record';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { Remark } from '../nodes/node-handle';
+import { TopologyBusy } from '../../core/sessions/topology-locks';
+import { releaseHolds } from '../holds/release-holds';
+import type { Remark } from '../nodes/remark';
 import { runOperation } from '../run-operation';
 import { resumeSentinels } from './misled-sentinels';
-import { releaseHolds } from './release-holds';
 
 /**
  * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.

@@ -5,7 +5,6 @@ import {
   pauseContainer,
   unpauseContainer,
 } from '../../core/docker/containers/containers';
-import { startServerContainer } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { requireNetworkHolder, stopIdleNetworkHolder } from '../../core/docker/networks/shared-network';
@@ -15,14 +14,11 @@ import {
   recordStoppedTopology,
   removeStaleStoppedTopologies,
 } from '../../core/docker/records/stopped-topologies';
+import { startServerContainer } from '../../core/docker/servers/start-server';
 import { addChangesToFailure, rethrowWithChanges } from '../../core/model/failure';
 import { hasProcess } from '../../core/model/node-presence';
-import {
-  LockLost,
-  NEVER_ABORTED,
-  type OperationContext,
-  refuseLoss,
-} from '../../core/model/operation-context';
+import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
@@ -35,24 +31,26 @@ import {
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
-import { discardSyncSnapshots } from '../backup/snapshots/data-files';
-import type { NodeInTopology, Remark, Task } from '../nodes/node-handle';
+import { discardSyncSnapshots } from '../data-files/discard-sync-snapshots';
+import { releaseHolds, releaseHoldsAfterFailure } from '../holds/release-holds';
+import { nodeIdsInSameContainers, topologiesWithNodes } from '../newest-copy/find-shards';
+import { withStopRecord } from '../newest-copy/record-stop';
+import type { NodeInTopology } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { failureDetectionMs } from '../nodes/succession';
+import type { Task } from '../nodes/task';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
-import { WriteBlocks } from '../nodes/write-blocks';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';
+import { WriteBlocks } from '../write-pause/write-blocks';
 import { assertStoppable } from './assert-stoppable';
 import { createReplicaWaits, restartOrder } from './await-replicas';
+import { findLossesOfStop, finishOpenSlots, prepareRestart, prepareStop } from './before-stop';
 import { bringNodesBack } from './bring-back';
 import { freezeNode } from './freeze';
 import { endIsolation } from './isolation';
-import { findLossesOfStop, finishOpenSlots, prepareRestart, prepareStop } from './newest-copy/before-stop';
-import { nodeIdsInSameContainers, topologiesWithNodes } from './newest-copy/find-shards';
-import type { StartNodesOptions } from './newest-copy/prepare-starts';
-import { withStopRecord } from './newest-copy/record-stop';
-import { releaseHolds, releaseHoldsAfterFailure } from './release-holds';
+import type { StartNodesOptions } from './prepare-starts';
 import { queryNodesInContainers, stopNodeContainer } from './stop-container';
-import { failureDetectionMs } from './succession';
 
 /** The engine sets up networks one at a time, so a higher limit is no faster. */
 const MAX_CONCURRENT_ACTIONS = 3;

@@ -14,7 +14,8 @@ import { errorMessage, Failure, withAdvice } from '../../core/model/failure';
 import { joinFirstNames } from '../../core/model/node-names';
 import { hasProcess } from '../../core/model/node-presence';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
-import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -29,19 +30,17 @@ import {
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { DROP_CLIENTS_COMMAND, nodeRef, replicaOfCommand } from '../failover/failover-plan';
+import { nodeRef, replicaOfCommand } from '../failover/failover-plan';
 import { backUpOverwrittenNodes } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
 import { redirectSentinels, sentinelsDisagreeRemark } from '../failover/sentinel-failover';
-import {
-  connectFailoverNodes,
-  isExpectedError,
-  type Remark,
-  type Task,
-  wrapServerError,
-} from '../nodes/node-handle';
+import { DROP_CLIENTS_COMMAND } from '../nodes/commands';
+import { connectFailoverNodes } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { isExpectedError, wrapServerError } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { WriteBlocks } from '../nodes/write-blocks';
+import { WriteBlocks } from '../write-pause/write-blocks';
 
 /** A DNS lookup that hangs ends within this time. */
 const SENTINEL_REPLY_TIMEOUT_MS = 30_000;

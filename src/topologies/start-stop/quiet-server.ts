@@ -7,12 +7,13 @@ import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
-import { compactAppendOnlyFile } from '../backup/snapshots/data-files';
-import { pauseCommands, type RedisCommand, WRITE_PAUSE_DURATION_MS } from '../failover/failover-plan';
+import { compactAppendOnlyFile } from '../data-files/data-files';
+import type { RedisCommand } from '../nodes/commands';
+import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from '../nodes/master-data';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import { pauseStrategyFor, pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { pauseCommands, WRITE_PAUSE_DURATION_MS } from '../nodes/pause-commands';
 import { readSettings } from '../nodes/server-settings';
-import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from './master-data';
+import { pauseStrategyFor, pauseWrites, type WritePause } from '../write-pause/pause-writes';
 
 /** The server writes its whole data set while clients wait. */
 const SAVE_TIMEOUT_MS = 120_000;

@@ -11,15 +11,17 @@ import { findNodeAt, findNodeByName, masterChosenBySentinels } from '../../core/
 import { userAction } from '../../core/model/user-actions';
 import { nodeRef, type Promotion, replicaOfCommand } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
-import { findFailingOverSentinel, planPromotions, shardFor } from '../failover/plan-failover';
+import { planPromotions } from '../failover/plan-failover';
 import { runPromotion } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
-import { isExpectedError, type Task } from '../nodes/node-handle';
+import { promotedFirstMessage } from '../newest-copy/decision';
 import { readInfo } from '../nodes/node-state';
+import { isExpectedError } from '../nodes/server-errors';
+import { findFailingOverSentinel, shardFor } from '../nodes/shard-roles';
+import { masterNamedBySentinels } from '../nodes/succession';
+import type { Task } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
-import { promotedFirstMessage } from './newest-copy/decision';
-import { masterNamedBySentinels } from './succession';
 
 /**
  * Promotes a node that has more data than the stopped master.

@@ -12,12 +12,13 @@ import {
 } from '../../core/model/topology';
 import { cancelableDelay } from '../../core/wait';
 import { isNeverElected } from '../failover/plan-failover';
-import { isServerRequestError, type Task } from '../nodes/node-handle';
+import { holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
+import { releaseHolds, waitForSentinelReconnection } from '../holds/release-holds';
+import { isServerRequestError } from '../nodes/server-errors';
+import { failureDetectionMs, masterNamedBySentinels } from '../nodes/succession';
+import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { isDownLongerThanHold, waitForSentinelFailover } from './elections';
-import { holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from './holds';
-import { releaseHolds, waitForSentinelReconnection } from './release-holds';
-import { failureDetectionMs, masterNamedBySentinels } from './succession';
 
 /** How long a master takes to start and be heard by the sentinels. */
 const MASTER_START_DURATION_MS = 5000;

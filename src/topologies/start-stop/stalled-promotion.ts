@@ -7,7 +7,8 @@
 import { errorMessage } from '../../core/model/failure';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { isPaused, isRunningAndConnected } from '../../core/model/node-presence';
-import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import {
@@ -24,7 +25,9 @@ import {
   isBeforeReplicaSelection,
   sentinelResetCommand,
 } from '../failover/sentinel-reset';
-import { isExpectedError, type Remark, type Task, wrapServerError } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { isExpectedError, wrapServerError } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
 import { waitWithProgress } from '../nodes/wait';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */

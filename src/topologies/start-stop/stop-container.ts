@@ -1,14 +1,16 @@
-import { stopServerContainer } from '../../core/docker/containers/stop-server';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { stopServerContainer } from '../../core/docker/servers/stop-server';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { readStartup } from '../../core/startup/read-startup';
-import { REWRITE_COMMAND } from '../failover/failover-plan';
-import { type NodeInTopology, type Remark, readRole, type Work } from '../nodes/node-handle';
+import { withStopRecord } from '../newest-copy/record-stop';
+import { REWRITE_COMMAND } from '../nodes/commands';
+import { type NodeInTopology, readRole } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import type { Work } from '../nodes/task';
 import type { TakeDownPolicy } from './master-guard';
-import { withStopRecord } from './newest-copy/record-stop';
 import { takeDown } from './take-down';
 
 /** The servers in some containers, as they reply now. Each topology is asked once. @throws Failure */

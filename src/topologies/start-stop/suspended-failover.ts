@@ -22,9 +22,11 @@ import {
   requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
-import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/stalls';
+import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/lookup-stalls';
 import { isBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
-import { isExpectedError, type Remark, type Task, type Work } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { isExpectedError } from '../nodes/server-errors';
+import type { Task, Work } from '../nodes/task';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /**

@@ -2,20 +2,16 @@ import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { LockLost } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import {
-  failWith,
-  isServerRequestError,
-  type NodeInTopology,
-  type Remark,
-  type Work,
-  wrapServerError,
-} from '../nodes/node-handle';
+import { releaseHolds, releaseHoldsAfterFailure } from '../holds/release-holds';
+import type { NodeInTopology } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { failWith, isServerRequestError, wrapServerError } from '../nodes/server-errors';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable } from './assert-stoppable';
 import { verifyDataAfterRestart } from './confirm-data';
 import { MasterGuard, type TakeDownPolicy } from './master-guard';
 import { saveUnpaused } from './quiet-server';
-import { releaseHolds, releaseHoldsAfterFailure } from './release-holds';
 
 /** The caller's actions on the container. */
 interface TakeDownSteps {

@@ -5,7 +5,8 @@ import {
   isPausedOrCutOff,
   isRunningAndConnected,
 } from '../../core/model/node-presence';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, masterChosenBySentinels } from '../../core/model/topology';
@@ -15,15 +16,17 @@ import { NoRoute } from '../../core/redis/dial';
 import { isLoading, ServerError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { PROMOTE_COMMAND } from '../failover/failover-plan';
-import {
-  failWith,
-  isServerRequestError,
-  type Remark,
-  type Task,
-  wrapServerError,
-} from '../nodes/node-handle';
+import { holdAtStart, holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
+import { releaseHolds } from '../holds/release-holds';
+import { type ShardStep, stepsOfKind } from '../newest-copy/decision';
+import { inspectNode } from '../newest-copy/read-member';
+import { recordConsent } from '../newest-copy/record-stop';
+import type { Remark } from '../nodes/remark';
+import { failWith, isServerRequestError, wrapServerError } from '../nodes/server-errors';
+import { masterNamedBySentinels } from '../nodes/succession';
+import type { Task } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
-import { WriteBlocks } from '../nodes/write-blocks';
+import { WriteBlocks } from '../write-pause/write-blocks';
 import { ClientGate } from './client-gate';
 import { replicasOfAbsentMasters, waitForClusterElection } from './elections';
 import {
@@ -33,18 +36,12 @@ import {
   prepareToFollow,
   roleNotSetMessage,
 } from './follow-master';
-import { holdAtStart, holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from './holds';
 import { informSentinels, withMisledSentinelsPaused } from './misled-sentinels';
-import { type ShardStep, stepsOfKind } from './newest-copy/decision';
-import { planSafeStarts, type ShardPlan, type StartNodesOptions } from './newest-copy/prepare-starts';
-import { inspectNode } from './newest-copy/read-member';
-import { recordConsent } from './newest-copy/record-stop';
-import { backUpStrandedKeys, runBackupSteps } from './newest-copy/safeguards';
-import { releaseHolds } from './release-holds';
+import { planSafeStarts, type ShardPlan, type StartNodesOptions } from './prepare-starts';
 import { failBack, promoteBeforeStart } from './roles-at-start';
+import { backUpStrandedKeys, runBackupSteps } from './safeguards';
 import { SentinelGuard } from './sentinel-guard';
 import { cancelStalledPromotions, mayWakeAsMaster, refuseIfChosenForPromotion } from './stalled-promotion';
-import { masterNamedBySentinels } from './succession';
 import { cancelSuspendedFailovers } from './suspended-failover';
 import { endReplacedMaster, findMastersReplacedWhilePaused, wasMaster } from './unrecorded-pause';
 

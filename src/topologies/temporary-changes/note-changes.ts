@@ -20,7 +20,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { render } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { type ConnectedServer, queryInfo, querySetting } from '../compare-data/keyspace';
+import { type ConnectedServer, queryInfo, querySetting } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import {

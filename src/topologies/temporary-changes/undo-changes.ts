@@ -19,12 +19,9 @@ import {
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
-import { admitClients } from '../backup/lockout/admit-clients';
-import {
-  isExpectedError,
-  type NodeInTopology as ListedNode,
-  openDedicatedConnection,
-} from '../nodes/node-handle';
+import { admitClients } from '../lockout/admit-clients';
+import { type NodeInTopology as ListedNode, openDedicatedConnection } from '../nodes/node-handle';
+import { isExpectedError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
 import { type RestoredSettings, undoRestart, withoutClearPassword } from './undo-restart';
 import { undoSettings } from './undo-setting';

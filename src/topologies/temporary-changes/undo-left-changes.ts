@@ -1,11 +1,11 @@
-import { LABEL } from '../../core/docker/labels';
+import { hasCreatorEnded } from '../../core/docker/holder-process';
 import { readChangeNotes, removeChangeNote } from '../../core/docker/records/change-notes';
 import { listLeaseVolumes } from '../../core/docker/volumes/volumes';
-import { hasCreatorEnded } from '../../core/locks/holder-process';
 import { type ChangeNote, isNoteOf } from '../../core/model/observed/change-note';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
+import { LABEL } from '../../core/stored/labels';
 import { cancelableDelay } from '../../core/wait';
 import {
   describeRefusedSettings,

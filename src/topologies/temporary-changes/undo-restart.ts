@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
+import { readStartup } from '../../core/docker/servers/read-startup';
 import { canonicalDirectiveName } from '../../core/model/config/directives';
 import {
   aclEntryName,
@@ -15,8 +16,7 @@ import { HOLD_VALUES } from '../../core/model/observed/hold';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/roles';
-import { readStartup } from '../../core/startup/read-startup';
-import { type ConnectedServer, queryInfo } from '../compare-data/keyspace';
+import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
 import { applySettings, readSettings } from '../nodes/server-settings';
 import { wasWrittenSince } from './undo-setting';
 

@@ -6,7 +6,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { type ConnectedServer, queryInfo, querySetting } from '../compare-data/keyspace';
+import { type ConnectedServer, queryInfo, querySetting } from '../nodes/keyspace';
 
 /** How far the time of a file may be off: engines round it, and their clock is only roughly known. */
 const FILE_TIME_TOLERANCE_MS = 3000;

@@ -7,8 +7,8 @@ import {
 } from 'node:crypto';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import type { ContainerSettings } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
+import type { ContainerSettings } from '../../core/model/container-settings';
 import type { CertificateIssuer, CertificateSubject } from '../../core/model/secrets';
 import { createCertificate } from './certificate';
 

@@ -9,14 +9,14 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
+import type { Task } from '../nodes/task';
 import {
   CA_KEY,
   CERTIFICATE_EXPIRY_THRESHOLD_MS,
   INDEX_WITHOUT_CA_KEY,
   NODE_CERTIFICATE,
   tlsFiles,
-} from '../create/tls';
-import type { Task } from '../nodes/node-handle';
+} from '../server-config/tls';
 import { PRIVATE_FILE } from '../servers/inspect-image';
 import { findExternalHosts, loadAuthority, renewAuthorityCertificate } from './authority';
 

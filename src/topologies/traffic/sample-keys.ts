@@ -6,7 +6,7 @@ import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { RedisReply } from '../../core/redis/reply';
-import { readMemory } from '../nodes/node-state';
+import { readMemory } from '../nodes/read-memory';
 import { expectNodeError, KeyRouter } from './key-router';
 import { refuseDuringRestore } from './restore-exclusion';
 import { type KeyCommand, sampleDataCommands } from './sample-data';

@@ -1,20 +1,13 @@
-import { statSync } from 'node:fs';
-import { isKeyLossCaution } from '../../compose/lint/cautions';
 import { ProjectLint } from '../../compose/lint/lint-project';
-import type { FixAttempt, FixScope, LintFix, LintProblem } from '../../compose/lint/lint-result';
+import type { FixAttempt, FixScope, LintProblem } from '../../compose/lint/lint-result';
 import type { ProjectChoice } from '../../compose/lint/project-choice';
 import { projectOfFile, seemsToHaveTopology } from '../../compose/lint/project-of-file';
 import { ProjectFiles } from '../../compose/projects/project-files';
-import type { LintRule } from '../../compose/rules';
 import { Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import type { NextStart, PatchedFile, StartProblem } from '../../core/model/observed/next-start';
-import type { Finding } from '../../core/model/rules/rule';
-import { joinTexts, type Text, text } from '../../core/model/text';
-import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
-import { fileKey, findUnsavedDocuments } from './documents';
-import { type CheckedNextStart, inputFilesOf, type NextStarts } from './next-starts';
-import { isChangeContainedIn } from './text-changes';
+import type { PatchedFile } from '../../core/model/observed/next-start';
+import { getOrCreate } from '../../core/model/util/collections';
+import { fileKey, findUnsavedDocuments } from '../core/compose-documents';
 
 /** One check of the project that a Compose file belongs to, with the text that is unsaved at this moment. */
 export class CheckedProject {
@@ -92,93 +85,3 @@ export class CheckedProject {
   readonly #readUnsavedText = (file: string): string | undefined =>
     getOrCreate(this.#unsavedTexts, file, () => findUnsavedDocuments([file])[0]?.getText());
 }
-
-const modifiedAt = (file: string): number | undefined => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-
-const modificationTimesOf = memoizeByObject(
-  ({ next }: CheckedNextStart) => new Map(inputFilesOf(next).map((file) => [file, modifiedAt(file)])),
-);
-
-/**
- * The result of checking a project's containers. That check has read the saved files, and knows the servers' roles and
- * keys.
- */
-export class RunningProject {
-  readonly nextStart: NextStart;
-  readonly findings: readonly Finding[];
-  readonly #modificationTimes: ReadonlyMap<string, number | undefined>;
-
-  constructor(
-    readonly topologyId: string,
-    knownStart: CheckedNextStart,
-  ) {
-    this.nextStart = knownStart.next;
-    this.findings = knownStart.findings;
-    this.#modificationTimes = modificationTimesOf(knownStart);
-  }
-
-  isSameProjectAs({ choice }: CheckedProject): boolean {
-    const composeFileKeys = this.nextStart.files.map(fileKey);
-    return choice?.files.some((file) => composeFileKeys.includes(fileKey(file))) ?? false;
-  }
-
-  /**
-   * Whether the results for a file apply to the text that the user sees. Other files are not compared, as a sentinel
-   * may rewrite its own at any time.
-   */
-  isUpToDateFor(file: string): boolean {
-    return (
-      findUnsavedDocuments([...this.#modificationTimes.keys()]).length === 0 &&
-      [...this.nextStart.files, file].every((one) => modifiedAt(one) === this.#modificationTimes.get(one))
-    );
-  }
-
-  /**
-   * The problem of a rule that this check leaves to the user, for example because a replica would lose its own keys.
-   */
-  findRefusedProblem(rule: LintRule): StartProblem | undefined {
-    const { obstacle, problems } = this.nextStart;
-    // With an obstacle, the check has tried no patch at all.
-    return problems.find((one) => one.rule === rule && (obstacle ? one.isForUser : !one.isPatched));
-  }
-
-  /** Whether a fix from the files alone does nothing that this check has refused, or would do in another way. */
-  allowsFix({ fixed, files }: LintFix): boolean {
-    const { patch, problems } = this.nextStart;
-    if (fixed.some(({ rule }) => this.findRefusedProblem(rule))) return false;
-    // The files' master may not be the one that has the data.
-    const isPatchedToo = problems.some((one) => one.losesData || fixed.some(({ rule }) => rule === one.rule));
-    if (!patch || !isPatchedToo) return true;
-    // Where the patch gives the present master a fixed address, that master's name leads to the same roles.
-    const isHarmless =
-      !problems.some(({ losesData }) => losesData) &&
-      !fixed.some(({ risk }) => risk && isKeyLossCaution(risk));
-    const [master, ...otherMasters] = patch.dataKeeping.filter(({ isMaster }) => isMaster);
-    const hostnameWords =
-      isHarmless && master && otherMasters.length === 0
-        ? [master.service, 'sentinel', 'resolve-hostnames', 'yes']
-        : [];
-    return files.every((file) => {
-      const patched = patch.files.find(({ path }) => fileKey(path) === fileKey(file.path));
-      return isChangeContainedIn(file, patched, hostnameWords);
-    });
-  }
-
-  /** Why this check does not allow a fix; undefined if it does. */
-  objectionTo(fix: LintFix): Text | undefined {
-    if (this.allowsFix(fix)) return undefined;
-    const [refusal] = fix.fixed.flatMap(({ rule }) => this.findRefusedProblem(rule) ?? []);
-    return refusal
-      ? text(
-          'This is not fixed, because of the project’s containers: {0}',
-          joinTexts(refusal.byHand, ' ') ?? refusal.what,
-        )
-      : text(
-          'This is not fixed from the files alone, because the running servers need another edit. Preview all Redis fixes to see it.',
-        );
-  }
-}
-
-/** The running projects that the tree or a dashboard has shown. No engine is queried. */
-export const runningProjects = (starts: NextStarts): RunningProject[] =>
-  [...starts.all].filter(([, { next }]) => next.isRead).map(([id, known]) => new RunningProject(id, known));

@@ -3,13 +3,14 @@ import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { groupBy } from '../../core/model/util/collections';
 import type { CommandId } from '../command-ids';
+import { fileKey } from '../core/compose-documents';
 import { t } from '../core/localize';
-import { type CheckedProject, runningProjects } from './checked-project';
-import { fileKey } from './documents';
+import { inputFilesOf, type NextStarts } from '../core/next-starts';
+import type { CheckedProject } from './checked-project';
 import { collectProblemMarkers, toDiagnostic } from './marks';
-import { inputFilesOf, type NextStarts } from './next-starts';
 import { OpenProjects } from './open-projects';
 import { type CodeActionRequest, FIX_ALL_KIND, provideComposeCodeActions } from './quick-fixes';
+import { runningProjects } from './running-project';
 import { saveFixedFilesTogether } from './save-together';
 
 /** The pause in typing after which the files are checked, ms. */

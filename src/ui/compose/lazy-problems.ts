@@ -1,9 +1,9 @@
 import { Disposable, workspace } from 'vscode';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
+import { isComposeDocument } from '../core/compose-documents';
+import type { NextStarts } from '../core/next-starts';
 import { settings } from '../core/settings';
-import { isComposeDocument } from './documents';
-import type { NextStarts } from './next-starts';
 
 /**
  * Shows the problems of Compose projects. The code for that is loaded once a Compose file is open, or the files of a

@@ -21,13 +21,13 @@ import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { isRecord } from '../../core/model/util/json';
 import type { CommandContext, CommandHandler } from '../core/command-context';
+import { findUnsavedDocuments, isComposeDocument, joinDocumentNames } from '../core/compose-documents';
 import { askInDialog } from '../core/dialogs/confirm';
 import { inform, offerCommand } from '../core/dialogs/inform';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY_MESSAGE } from '../core/remote-window';
-import { CheckedProject, runningProjects } from './checked-project';
-import { findUnsavedDocuments, isComposeDocument, joinDocumentNames } from './documents';
+import { CheckedProject } from './checked-project';
 import { backUpAndWrite, fixFilesCommand, repairOffers } from './fix-files';
 import { closePatchPreview, showPatchPreview } from './patch-preview';
 import {
@@ -37,6 +37,7 @@ import {
   type ProjectChecks,
   whyFixIsWithheld,
 } from './quick-fixes';
+import { runningProjects } from './running-project';
 import { hasUserEdits, saveOffer, trackEdit } from './save-together';
 import { textChanges, toEditorText } from './text-changes';
 

@@ -3,12 +3,13 @@ import { Diagnostic, DiagnosticSeverity, Range, Uri } from 'vscode';
 import type { LintProblem } from '../../compose/lint/lint-result';
 import { UnreadableFile } from '../../compose/read/limits';
 import { describeWithCause } from '../../core/model/failure';
+import type { FilePosition } from '../../core/model/file-location';
 import type { StartProblem } from '../../core/model/observed/next-start';
 import { firstOfEach } from '../../core/model/util/collections';
-import type { FilePosition } from '../../core/startup/traced';
+import { fileKey } from '../core/compose-documents';
 import { localize, t } from '../core/localize';
-import type { CheckedProject, RunningProject } from './checked-project';
-import { fileKey } from './documents';
+import type { CheckedProject } from './checked-project';
+import type { RunningProject } from './running-project';
 import { notSavedMessage, unsavedFixedDocuments } from './save-together';
 
 export const rangeOf = ({ line, column, endColumn }: FilePosition): Range =>

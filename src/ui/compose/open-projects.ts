@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Disposable, RelativePattern, Uri, window, workspace } from 'vscode';
 import type { Log } from '../../core/model/log';
+import { fileKeysInTabs, isComposeDocument } from '../core/compose-documents';
 import { settings } from '../core/settings';
 import { CheckedProject } from './checked-project';
-import { fileKeysInTabs, isComposeDocument } from './documents';
 
 /** The projects whose Compose file has been opened, for as long as any of their files is in a tab. */
 export class OpenProjects implements Disposable {

@@ -14,10 +14,10 @@ import {
   workspace,
 } from 'vscode';
 import { Failure } from '../../core/model/failure';
+import type { FilePosition } from '../../core/model/file-location';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { groupBy, onlyItem } from '../../core/model/util/collections';
-import type { FilePosition } from '../../core/startup/traced';
 import { setContextKey } from '../core/context-keys';
 import { joinNames, localize, t } from '../core/localize';
 import { escapeMarkdown } from '../core/tree/topology-rows';

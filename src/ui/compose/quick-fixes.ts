@@ -14,14 +14,15 @@ import {
 import { briefFixCost, briefPatchCost } from '../../compose/lint/cautions';
 import type { FixScope, LintFix, LintProblem } from '../../compose/lint/lint-result';
 import type { LintRule } from '../../compose/rules';
+import type { FilePosition } from '../../core/model/file-location';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { firstOfEach } from '../../core/model/util/collections';
-import type { FilePosition } from '../../core/startup/traced';
 import type { CommandId } from '../command-ids';
+import { fileKey } from '../core/compose-documents';
 import { joinNames, localize, t } from '../core/localize';
-import type { CheckedProject, RunningProject } from './checked-project';
-import { fileKey } from './documents';
+import type { CheckedProject } from './checked-project';
+import type { RunningProject } from './running-project';
 import { isBeingSavedWithProject } from './save-together';
 
 export const FIX_ALL_KIND = CodeActionKind.SourceFixAll.append('redisTopologyLab');

@@ -5,9 +5,10 @@
 import { Disposable, type TextDocument, workspace } from 'vscode';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { inform, type Offer } from '../core/dialogs/inform';
+import { fileKey, joinDocumentNames } from '../core/compose-documents';
+import { inform } from '../core/dialogs/inform';
 import { t } from '../core/localize';
-import { fileKey, joinDocumentNames } from './documents';
+import type { Offer } from '../core/notice';
 
 interface FixedFile {
   /** The {@link fileKey} of each file of its project. */

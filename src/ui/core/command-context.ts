@@ -2,10 +2,10 @@ import type { EnvironmentVariableCollection, Memento } from 'vscode';
 import type { Application } from '../../core/application';
 import type { ReportDocument } from '../../core/document';
 import type { Text } from '../../core/model/text';
-import type { EngineSession, EngineSessions } from '../../core/monitor/engine-sessions';
+import type { EngineSession, EngineSessions } from '../../core/sessions/engine-sessions';
 import type { RequestedView } from '../../protocol';
-import type { NextStarts } from '../compose/next-starts';
-import type { Notice } from './dialogs/inform';
+import type { NextStarts } from './next-starts';
+import type { Notice } from './notice';
 
 /** Everything commands need on one engine. */
 export interface CommandContext extends Application {

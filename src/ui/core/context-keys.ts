@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { commands, Disposable, workspace } from 'vscode';
 import type { Application } from '../../core/application';
-import { BuiltInNotStarted, builtInFolder } from '../../core/docker/connection/built-in-engine';
+import { BuiltInNotStarted, builtInFolder } from '../../core/docker/built-in-engine';
 import {
   connectionProblemOf,
   type EngineConnectionProblem,
@@ -14,9 +14,9 @@ import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import type { EngineSessions } from '../../core/monitor/engine-sessions';
 import type { EngineStatus } from '../../core/monitor/store';
-import { addressMonitorOf } from '../../diagnosis/addresses/address-monitor';
+import type { EngineSessions } from '../../core/sessions/engine-sessions';
+import { addressMonitorOf } from '../../diagnosis/watch/address-monitor';
 import { isTopologyFile, TOPOLOGY_FILE_GLOB } from '../../topologies/topology-file/topology-file-name';
 
 /**

@@ -1,17 +1,17 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { Disposable, RelativePattern, Uri, workspace } from 'vscode';
-import { builtInFolder, startBuiltInEngine } from '../../core/docker/connection/built-in-engine';
-import { dockerConfigFolder, listDockerContexts } from '../../core/docker/connection/contexts';
+import { builtInFolder, startBuiltInEngine } from '../../core/docker/built-in-engine';
+import { dockerConfigFolder, listDockerContexts } from '../../core/docker/contexts';
 import {
   BUILT_IN_SETTING,
   type EngineEndpoint,
   isSameEndpoint,
   resolveEndpoint,
-} from '../../core/docker/connection/endpoint';
+} from '../../core/docker/endpoint';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import type { EngineSession, EngineSessions } from '../../core/monitor/engine-sessions';
+import type { EngineSession, EngineSessions } from '../../core/sessions/engine-sessions';
 import { settings } from './settings';
 
 /** The docker command writes several files at a time; changes within this interval are handled together, ms. */

@@ -5,14 +5,14 @@ import {
   builtInSocket,
   removeBuiltInEngine,
   startBuiltInEngine,
-} from '../../core/docker/connection/built-in-engine';
-import { listDockerContexts } from '../../core/docker/connection/contexts';
+} from '../../core/docker/built-in-engine';
+import { listDockerContexts } from '../../core/docker/contexts';
 import {
   BUILT_IN_SETTING,
   existingSockets,
   SWARM_PREFIX,
   wellKnownSockets,
-} from '../../core/docker/connection/endpoint';
+} from '../../core/docker/endpoint';
 import { readSwarmSize } from '../../core/docker/swarm/swarm-machines';
 import { debugOnError, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';

@@ -1,7 +1,7 @@
 /** In a WSL, SSH or container window, an extension that is installed only on the laptop runs there, without the project's files. */
 import { commands, Disposable, type ExtensionContext, type Uri, window, workspace } from 'vscode';
 import { type Text, text } from '../../core/model/text';
-import type { EngineSessions } from '../../core/monitor/engine-sessions';
+import type { EngineSessions } from '../../core/sessions/engine-sessions';
 import { localize, t } from './localize';
 
 /** Only an extension on the local side of a remote window sees this scheme. */

@@ -2,9 +2,10 @@ import { Cancelled, errorMessage, Failure, type FailureAction } from '../../core
 import { text } from '../../core/model/text';
 import { type CommandId, MANAGE_TRUST_COMMAND } from '../command-ids';
 import type { CommandContext, CommandHandler } from './command-context';
-import { type Offer, offerCommand, offerDashboard } from './dialogs/inform';
+import { offerCommand, offerDashboard } from './dialogs/inform';
 import { collectNotices } from './dialogs/notices';
 import { failureSentence, t } from './localize';
+import type { Offer } from './notice';
 import { askForRegistryPrefix } from './registry-prefix';
 
 /** A failure as it was shown to the user, with a button for each remedy. */

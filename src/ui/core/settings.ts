@@ -1,8 +1,9 @@
 import { homedir } from 'node:os';
 import { ConfigurationTarget, type Disposable, workspace } from 'vscode';
 import type descriptions from '../../../package.nls.json';
-import { type EngineEndpoint, resolveEndpoint } from '../../core/docker/connection/endpoint';
-import { type ContainerSettings, DEFAULT_CONTAINER_SETTINGS } from '../../core/docker/containers/containers';
+import { DEFAULT_CONTAINER_SETTINGS } from '../../core/docker/containers/containers';
+import { type EngineEndpoint, resolveEndpoint } from '../../core/docker/endpoint';
+import type { ContainerSettings } from '../../core/model/container-settings';
 import { MAX_MEGABYTES } from '../../core/model/sizes';
 import { asArray } from '../../core/model/util/json';
 import { clampToInteger } from '../../core/model/util/whole-number';

@@ -1,5 +1,4 @@
 import { Disposable, StatusBarAlignment, ThemeColor, window } from 'vscode';
-import type { TopologyLocks } from '../../core/locks/topology-locks';
 import {
   type DisplayState,
   displayOutage,
@@ -9,7 +8,8 @@ import {
 } from '../../core/model/health/shown-state';
 import { shortDiagnosis } from '../../core/model/health/topology-health';
 import type { HealthLevel, TopologySnapshot } from '../../core/model/snapshot';
-import type { EngineSessions, Session } from '../../core/monitor/engine-sessions';
+import type { EngineSessions, Session } from '../../core/sessions/engine-sessions';
+import type { TopologyLocks } from '../../core/sessions/topology-locks';
 import { runningDrills } from '../../drills/drill/running-drills';
 import type { CommandId } from '../command-ids';
 import { localize, t } from './localize';

@@ -3,16 +3,11 @@ import { parseServerUrl } from '../../core/model/addresses/server-url';
 import { Cancelled, Failure } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import type { NotAskedReason, TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
 import type { AddressAccess, AddressEntry } from '../../diagnosis/addresses/address-entry';
-import { AccessNeeded, AddressUnreachable, findByAddress } from '../../diagnosis/addresses/watch-address';
-import { KubernetesForbidden, listKubeContexts, listNamespaces } from '../../diagnosis/kubernetes/kubectl';
-import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
-import { passwordSecretNamesOf, tlsSecretNamesOf } from '../../diagnosis/kubernetes/secret-sources';
-import { findPods, noPodServersFailure, type PodQuery } from '../../diagnosis/kubernetes/watch-pods';
+import { AccessNeeded, AddressUnreachable, findByAddress } from '../../diagnosis/watch/watch-address';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { askInDialog } from '../core/dialogs/confirm';
-import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
+import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { failureSentence, joinNames, localize, t } from '../core/localize';
 import { SavedAddresses } from './saved-addresses';
@@ -89,7 +84,7 @@ export const removeServers: CommandHandler = async (context, [id]) => {
   );
 };
 
-function savedAddressesOf({ sessions }: CommandContext): SavedAddresses {
+export function savedAddressesOf({ sessions }: CommandContext): SavedAddresses {
   const monitor = sessions.addressSession?.monitor;
   if (!(monitor instanceof SavedAddresses)) throw new Error('this window has no list of addresses');
   return monitor;
@@ -197,74 +192,4 @@ async function askToReachPeers(
       ? logins
       : [...logins.slice(0, 1), await askForLogin(message, logins[1]?.user, logins.length > 1)],
   };
-}
-
-/** Asks for a context and a namespace, and shows the topologies in its pods from then on. */
-export const addFromKubernetes: CommandHandler = async (context) => {
-  const monitor = savedAddressesOf(context);
-  const surveyPods = (query: PodQuery): Promise<PodSurvey> =>
-    withNotificationProgress(context.log, t('Add from Kubernetes'), true, (operation) =>
-      findPods(monitor, query, operation),
-    );
-  const podQuery = await askForNamespace(context);
-  let survey = await surveyPods(podQuery);
-  try {
-    if (survey.topologies().length === 0) throw noPodServersFailure(survey);
-    if (await askToReadSecrets(survey)) {
-      survey.dispose();
-      survey = await surveyPods({ ...podQuery, readsSecrets: true });
-    }
-    await monitor.addNamespace(survey);
-  } catch (error) {
-    survey.dispose();
-    throw error;
-  }
-  const [firstTopology, ...others] = survey.topologies();
-  if (firstTopology && others.length === 0) context.openDashboard(firstTopology.id);
-};
-
-async function askForNamespace({ log }: CommandContext): Promise<PodQuery> {
-  const title = t('Add from Kubernetes');
-  const contexts = await listKubeContexts();
-  if (contexts.length === 0)
-    throw new Failure(text('kubectl has no contexts'), {
-      next: text('Check that “{0}” works in a terminal.', 'kubectl get pods'),
-    });
-  // Even the only context is asked for: no cluster is contacted until the user has named it.
-  const { label: context } = await quickPick(
-    contexts.map((label) => ({ label })),
-    { title, placeHolder: t('Select a context. The extension only reads from the cluster.') },
-  );
-  const names = await withViewProgress(log, () => listNamespaces(context)).catch((error: unknown) => {
-    if (error instanceof KubernetesForbidden) return [];
-    throw error;
-  });
-  const typeItem = { label: t('Type a Namespace…'), alwaysShow: true };
-  const items = [...names.map((label) => ({ label })), typeItem];
-  const picked =
-    names.length === 0 ? typeItem : await quickPick(items, { title, placeHolder: t('Select a namespace') });
-  const namespace =
-    picked === typeItem ? await inputBox({ title, prompt: t('The name of the namespace') }) : picked.label;
-  return { context, namespace: namespace.trim() };
-}
-
-/** Asks whether the pods' Secrets may be read, but only if a server needs them. @throws Cancelled */
-async function askToReadSecrets({ routes }: PodSurvey): Promise<boolean> {
-  const lockedRoutes = routes.filter(
-    ({ answer }) => answer.kind === 'notAsked' && answer.reason === 'noConsent',
-  );
-  if (lockedRoutes.length === 0) return false;
-  const secrets = lockedRoutes.flatMap(({ candidate: { apiPod, container } }) => [
-    ...passwordSecretNamesOf(apiPod, container),
-    ...tlsSecretNamesOf(apiPod, container),
-  ]);
-  const detail = t(
-    'Some servers require a password or a certificate. Each is read from what its pod refers to ({0}), is sent only to that pod, and is not stored. This also applies to pods that are added to the namespace later.',
-    [...new Set(secrets)].join(', ') || 'env',
-  );
-  const confirmLabel = t('Read Secrets');
-  return (
-    (await askInDialog(t('Log in with the pods’ Secrets?'), detail, confirmLabel, t('Skip Them'))) ===
-    confirmLabel
-  );
 }

@@ -16,17 +16,17 @@ import { isReadOnly } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { type Diagnosis, diagnoseTopology } from '../../diagnosis/findings/diagnose';
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
-import { manualAdviceOf } from '../../diagnosis/repair/plans/by-hand';
+import { prepareRepair } from '../../diagnosis/repair/prepare-repair';
+import { planRepairs, previewChosenPlan, type RepairRequest } from '../../diagnosis/repair/preview-repairs';
+import { proposeRepair } from '../../diagnosis/repair/propose-repair';
+import type { RepairOutcome } from '../../diagnosis/repair/repair';
+import { manualAdviceOf } from '../../diagnosis/repair-plans/by-hand';
 import type {
   KeyConflict,
   KeyConflictChoice,
   RepairPlan,
   RepairPlanResult,
-} from '../../diagnosis/repair/plans/repair-plan';
-import { prepareRepair } from '../../diagnosis/repair/prepare-repair';
-import { planRepairs, previewChosenPlan, type RepairRequest } from '../../diagnosis/repair/preview-repairs';
-import { proposeRepair } from '../../diagnosis/repair/propose-repair';
-import type { RepairOutcome } from '../../diagnosis/repair/repair';
+} from '../../diagnosis/repair-plans/repair-plan';
 import { buildDiagnosisReport } from '../../diagnosis/reports/diagnostics-report';
 import { verificationDocument } from '../../diagnosis/reports/verify-report';
 import { fixFilesCommand, offerPatch, warnOfNextStart } from '../compose/fix-files';

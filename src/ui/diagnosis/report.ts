@@ -20,8 +20,8 @@ import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
+import { offerToOpenReport } from '../core/open-report';
 import { showMarkdown } from '../core/report-documents';
-import { offerToOpenReport } from '../learn/open-report';
 import { askToWriteTestKeys } from './repair';
 
 const STUDENT_NAME_KEY = 'studentName';

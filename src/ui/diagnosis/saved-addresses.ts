@@ -4,10 +4,10 @@ import type { Log } from '../../core/model/log';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { parseJson } from '../../core/model/util/json';
 import type { AddressEntry } from '../../diagnosis/addresses/address-entry';
-import { AddressMonitor, type SavedAddressAccess } from '../../diagnosis/addresses/address-monitor';
 import type { AddressSurvey } from '../../diagnosis/addresses/address-survey';
 import type { NamespaceEntry } from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
+import { AddressMonitor, type SavedAddressAccess } from '../../diagnosis/watch/address-monitor';
 import { settings } from '../core/settings';
 
 type AddressStorage = Pick<ExtensionContext, 'workspaceState' | 'secrets'>;

@@ -9,8 +9,8 @@ import type { DrillPlan } from '../../drills/drill/plan-drill';
 import { scriptCommand } from '../../drills/drill/runbook';
 import { FAULT_KINDS } from '../../drills/faults/faults';
 import { OLD_CONNECTIONS_MODES, type OldConnectionsMode } from '../../drills/programs/old-connections';
+import { askSteps, type PromptChoice, type PromptStep } from '../core/dialogs/prompt';
 import { failureSentence, localize, t } from '../core/localize';
-import { askSteps, type PromptChoice, type PromptStep } from '../topologies/wizard/prompt';
 import { programStep, testClientsOnly } from './choose-program';
 import {
   breakableNodes,

@@ -7,9 +7,9 @@ import { isScriptName } from '../../drills/programs/child-program';
 import type { OldConnectionsMode } from '../../drills/programs/old-connections';
 import { defaultDialogFolder } from '../core/dialogs/chosen-files';
 import { assertTrusted } from '../core/dialogs/confirm';
+import { askSteps, type PromptChoice, type PromptStep, validationError } from '../core/dialogs/prompt';
 import { t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY_MESSAGE } from '../core/remote-window';
-import { askSteps, type PromptChoice, type PromptStep, validationError } from '../topologies/wizard/prompt';
 
 /** How to run a program of the user's. */
 export interface ChosenProgram {

@@ -8,8 +8,8 @@ import { prepareProgramAccess } from '../../topologies/connection-code/program-a
 import type { CommandContext } from '../core/command-context';
 import { defaultDialogFolder } from '../core/dialogs/chosen-files';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import type { PromptStep } from '../core/dialogs/prompt';
 import { t } from '../core/localize';
-import type { PromptStep } from '../topologies/wizard/prompt';
 import { assertMayStartPrograms } from './choose-program';
 import type { DrillChoice } from './drill-choice';
 import { ProgramTerminal } from './program-terminal';

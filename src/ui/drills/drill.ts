@@ -1,15 +1,15 @@
 import { basename } from 'node:path';
 import { env, window, workspace } from 'vscode';
-import type { ActivityEntry } from '../../core/activity/entry';
 import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
 import { type ReportDocument, renderMarkdown } from '../../core/document';
-import { TopologyBusy } from '../../core/locks/topology-locks';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import { assertActionPossible } from '../../core/model/conditions';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { FAULTS } from '../../core/model/observed/drill-report';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
+import { TopologyBusy } from '../../core/sessions/topology-locks';
 import { proposeDrill, sharedContainerDrillWarnings } from '../../drills/drill/drill';
 import { drillDocument, programsDocument } from '../../drills/drill/drill-reports';
 import type { DrillPlan } from '../../drills/drill/plan-drill';

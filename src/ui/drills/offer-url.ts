@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../../core/model/text';
 import { parseRequestUrl } from '../../drills/drill/with-programs/request-load';
+import { askForLine, validationError } from '../core/dialogs/prompt';
 import { t } from '../core/localize';
-import { askForLine, validationError } from '../topologies/wizard/prompt';
 
 /** A program that works without requests has begun to work by then, so no URL is offered for it. ms */
 const OFFER_DELAY_MS = 2000;

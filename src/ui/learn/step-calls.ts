@@ -1,15 +1,11 @@
 import { stepCount } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
-import { getOrCreate } from '../../core/model/util/collections';
-import { hasEntrySucceeded } from '../../learn/console/entry';
-import { type ConfirmCommand, ConsoleSession } from '../../learn/console/session';
 import { storeExerciseResult } from '../../learn/exercises/results';
 import { answerQuestion, askForHelp, runStepActions, watchSteps } from '../../learn/exercises/runner/runner';
-import type { ConsoleCall, StepCall } from '../../protocol';
+import type { StepCall } from '../../protocol';
 import type { CommandContext } from '../core/command-context';
-import { confirm } from '../core/dialogs/confirm';
-import { errorSentence, t } from '../core/localize';
+import { errorSentence } from '../core/localize';
 import { runCommand } from '../core/run-command';
 import { restartExerciseCommand } from './exercise';
 import { stepStatuses } from './step-statuses';
@@ -79,43 +75,4 @@ function watchExercise(context: CommandContext, id: string): () => void {
     stopChecking();
     unsubscribe();
   };
-}
-
-/** The consoles of open dashboards, by topology id. */
-const consoleSessions = new Map<string, ConsoleSession>();
-
-/** A dialog does not return the focus to a webview. */
-const confirmFromDashboard =
-  (context: CommandContext, topologyId: string): ConfirmCommand =>
-  (title, remarks) =>
-    confirm({ title, remarks, lines: [] }, t('Run Command')).finally(() => context.openDashboard(topologyId));
-
-/** @throws Failure */
-export async function runConsoleCall(
-  context: CommandContext,
-  topologyId: string,
-  call: ConsoleCall,
-): Promise<unknown> {
-  const session = getOrCreate(
-    consoleSessions,
-    topologyId,
-    () => new ConsoleSession(context, topologyId, confirmFromDashboard(context, topologyId)),
-  );
-  switch (call.action) {
-    case 'replay':
-      return session.replay();
-    case 'keep':
-      return session.saveUnsentInput(call.unsent);
-    case 'commands':
-      return session.listCommands(call.node);
-    case 'run':
-      return hasEntrySucceeded(await session.run(call.node, call.line, call));
-    case 'cancel':
-      return session.cancel(call.node);
-    case 'stop':
-      return session.stopStream(call.entry);
-    case 'close':
-      consoleSessions.delete(topologyId);
-      return session.close();
-  }
 }

@@ -29,7 +29,7 @@ import {
 } from '../../topologies/connection-code/clients';
 import { announceEndpoints, endpointCommands } from '../../topologies/connection-code/endpoints';
 import { assertConnectable, writeCaFile } from '../../topologies/connection-code/program-access';
-import type { SelectedNode } from '../../topologies/start-stop/node-actions';
+import type { SelectedNode } from '../../topologies/node-actions/node-actions';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { setContextKey } from '../core/context-keys';
 import { chooseFileToSave, writeChosenFile } from '../core/dialogs/chosen-files';

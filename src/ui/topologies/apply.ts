@@ -18,7 +18,7 @@ import {
 import { updateTopologyFileText } from '../../topologies/apply/edit-file';
 import { changeRequest, otherFileWarning } from '../../topologies/apply/requested-changes';
 import { type ApplyRequest, specOfClone } from '../../topologies/apply/wanted-spec';
-import { proposeClone } from '../../topologies/backup/propose-clone';
+import { proposeClone } from '../../topologies/clone/propose-clone';
 import { currentSpecOf } from '../../topologies/export/current-spec';
 import { queryTopology } from '../../topologies/find-topologies';
 import { hashFileUri } from '../../topologies/topology-file/file-mark';
@@ -29,11 +29,11 @@ import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm
 import { offerDashboard, offerPassword } from '../core/dialogs/inform';
 import { isVisibleInActivity } from '../core/dialogs/notices';
 import { pickTopology } from '../core/dialogs/pick';
+import { askSteps, type PromptStep } from '../core/dialogs/prompt';
 import { localize, t } from '../core/localize';
 import { askForChanges } from './wizard/changes';
 import { createWizardContext, type WizardDraft } from './wizard/draft';
 import { imageStep, nameStep } from './wizard/name-image';
-import { askSteps, type PromptStep } from './wizard/prompt';
 
 const TOPOLOGY_PROMPT = text('Select a topology to change');
 

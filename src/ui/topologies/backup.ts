@@ -23,8 +23,8 @@ import {
 import { findAppendOnlyBeside } from '../../topologies/backup/data-sources';
 import { exportBackup } from '../../topologies/backup/export-backup';
 import { backupOrigin, canReplaceData, isOneShardBackup } from '../../topologies/backup/one-shard';
-import { proposeImport, proposeRestore, proposeRestoreAsNew } from '../../topologies/backup/propose-restore';
 import type { Proposal } from '../../topologies/proposal';
+import { proposeImport, proposeRestore, proposeRestoreAsNew } from '../../topologies/up/propose-restore';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { chooseFolder, defaultDialogFolder, findUnusedFolder } from '../core/dialogs/chosen-files';
 import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
@@ -32,13 +32,13 @@ import { newPasswordNote, offerPassword } from '../core/dialogs/inform';
 import { notifyResult } from '../core/dialogs/notices';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
+import { validationError } from '../core/dialogs/prompt';
 import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { selectedFirst, selectedRow } from '../core/tree/selection';
 import { backupIdsOf } from '../core/tree/top-rows';
 import { compareAndRestore } from './compare-backup';
 import { queryLoaded } from './loaded';
-import { validationError } from './wizard/prompt';
 
 /** Saves a topology's current data under a name. */
 export const backUpCommand: CommandHandler = async (baseContext, args) => {

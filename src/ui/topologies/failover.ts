@@ -13,12 +13,8 @@ import {
   proposePromotion,
 } from '../../topologies/failover/failover';
 import type { FailoverCandidate, FailoverPlan, Promotion } from '../../topologies/failover/failover-plan';
-import {
-  failoverCandidates,
-  planFailover,
-  planShardFailover,
-  shardFor,
-} from '../../topologies/failover/plan-failover';
+import { failoverCandidates, planFailover, planShardFailover } from '../../topologies/failover/plan-failover';
+import { shardFor } from '../../topologies/nodes/shard-roles';
 import { warnOfNextStart } from '../compose/fix-files';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirmAndRun } from '../core/dialogs/confirm';

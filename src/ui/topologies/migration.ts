@@ -11,8 +11,8 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { waitForSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { MoveForm } from '../../protocol';
+import { waitForSlowNodes } from '../../topologies/nodes/await-slow-nodes';
 import {
   finishOpenMigration,
   proposeMoves,

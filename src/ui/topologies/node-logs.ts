@@ -10,7 +10,7 @@ import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { Store } from '../../core/monitor/store';
-import type { AddressMonitor } from '../../diagnosis/addresses/address-monitor';
+import type { AddressMonitor } from '../../diagnosis/watch/address-monitor';
 import { loadPasswordsForMasking } from '../../topologies/nodes/node-logs';
 import { t } from '../core/localize';
 

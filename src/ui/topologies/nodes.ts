@@ -4,14 +4,14 @@ import { Cancelled, Failure } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { addressMonitorOf } from '../../diagnosis/addresses/address-monitor';
+import { addressMonitorOf } from '../../diagnosis/watch/address-monitor';
 import { cliLoginOf } from '../../learn/redis-cli/redis-cli';
 import {
   NODE_ACTIONS,
   type NodeActionName,
   type SelectedNode,
-} from '../../topologies/start-stop/node-actions';
-import { proposeActionOnNodes } from '../../topologies/start-stop/propose-node-action';
+} from '../../topologies/node-actions/node-actions';
+import { proposeActionOnNodes } from '../../topologies/node-actions/propose-node-action';
 import { makeTopologyPermanent } from '../../topologies/temporary/keep-topology';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirm, runWithLossPrompt } from '../core/dialogs/confirm';
@@ -20,7 +20,7 @@ import { pickDiscoveredNodes, pickNodes, pickShownNode } from '../core/dialogs/p
 import { withStatusProgress, withViewProgress } from '../core/dialogs/progress';
 import { joinNames, t } from '../core/localize';
 import { settings } from '../core/settings';
-import { NodeTerminal, showNodeTerminal } from '../learn/redis-cli-terminal';
+import { NodeTerminal, showNodeTerminal } from './redis-cli-terminal';
 
 /**
  * Creates a command that performs an action on the containers of the chosen nodes.

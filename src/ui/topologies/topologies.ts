@@ -3,9 +3,9 @@ import { containerCapabilities, startableNodes } from '../../core/model/capabili
 import { Failure, warnOnError } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { finishInterruptedTopology } from '../../topologies/create/bring-up';
-import { proposeCreation, proposeTopologyRemoval } from '../../topologies/create/propose-creation';
 import { RejectedLine } from '../../topologies/create/rejected-line';
+import { finishInterruptedTopology } from '../../topologies/up/bring-up';
+import { proposeCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { offerDashboard, offerPassword } from '../core/dialogs/inform';

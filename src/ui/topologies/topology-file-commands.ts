@@ -16,13 +16,10 @@ import {
   fileRequest,
 } from '../../topologies/apply/requested-changes';
 import { type Seed, seedOf, withImageForSeed } from '../../topologies/backup/seed';
-import { waitUntilReady } from '../../topologies/create/bring-up';
-import { proposeCreation, proposeTopologyRemoval } from '../../topologies/create/propose-creation';
-import { proposeUp } from '../../topologies/create/propose-up';
 import { waitForPorts } from '../../topologies/create/published-ports';
 import { specWithRunningSettings } from '../../topologies/export/export';
 import { queryTopology } from '../../topologies/find-topologies';
-import { proposeActionOnNodes } from '../../topologies/start-stop/propose-node-action';
+import { proposeActionOnNodes } from '../../topologies/node-actions/propose-node-action';
 import { hashFileUri } from '../../topologies/topology-file/file-mark';
 import {
   formatTopologyFile,
@@ -35,6 +32,9 @@ import {
   TOPOLOGY_FILE_GLOB,
   TOPOLOGY_FILE_SUFFIX,
 } from '../../topologies/topology-file/topology-file-name';
+import { waitUntilReady } from '../../topologies/up/bring-up';
+import { proposeCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
+import { proposeUp } from '../../topologies/up/propose-up';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { chooseFileToSave, displayPathOf } from '../core/dialogs/chosen-files';
 import { assertTrusted, confirm, runWithLossPrompt, runWithProgress } from '../core/dialogs/confirm';

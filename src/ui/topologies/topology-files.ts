@@ -12,8 +12,8 @@ import {
 } from 'vscode';
 import { topologyCapabilities } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
-import type { EngineSessions } from '../../core/monitor/engine-sessions';
 import { topologyOfFile } from '../../core/monitor/known-topologies';
+import type { EngineSessions } from '../../core/sessions/engine-sessions';
 import { EXERCISE_GLOB, isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
 import { hashFileUri } from '../../topologies/topology-file/file-mark';
 import type { JsonFileFormat } from '../../topologies/topology-file/topology-file';

@@ -13,9 +13,9 @@ import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
+import { validationError } from '../core/dialogs/prompt';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { errorSentence, localize, t } from '../core/localize';
-import { validationError } from './wizard/prompt';
 
 const TOPOLOGY_PROMPT = text('Select a topology for sample traffic');
 

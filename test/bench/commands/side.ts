@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
-import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { connectEngine } from '../../../src/core/docker/connect-engine';
+import { resolveEndpoint } from '../../../src/core/docker/endpoint';
 import { removeNamed } from '../../lab/engines/remove-named';
 import { projectDir } from '../../lab/paths';
 import { uniqueName } from '../../lab/run-record';

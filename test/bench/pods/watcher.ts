@@ -3,10 +3,10 @@
 import { isUrl, parseServerUrl } from '../../../src/core/model/addresses/server-url';
 import { silentLog } from '../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
-import { Session } from '../../../src/core/monitor/engine-sessions';
-import { AddressMonitor } from '../../../src/diagnosis/addresses/address-monitor';
-import { findByAddress } from '../../../src/diagnosis/addresses/watch-address';
-import { findPods } from '../../../src/diagnosis/kubernetes/watch-pods';
+import { Session } from '../../../src/core/sessions/engine-sessions';
+import { AddressMonitor } from '../../../src/diagnosis/watch/address-monitor';
+import { findByAddress } from '../../../src/diagnosis/watch/watch-address';
+import { findPods } from '../../../src/diagnosis/watch/watch-pods';
 import { FEATURES } from '../../../src/features';
 
 const [, , what] = process.argv;

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { MigrationRegistry } from '../../../src/core/activity/running-migrations';
-import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../src/core/docker/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
 import { createMonitor } from '../../../src/features';

@@ -1,12 +1,12 @@
 import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ActivityLogs } from '../../../src/core/activity/timelines';
-import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../src/core/docker/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import { ReplicationHistory } from '../../../src/core/monitor/history/history-recorder';
 import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
 import { createMonitor } from '../../../src/features';
-import { PageFeed } from '../../../src/ui/core/panel/page-feed';
+import { PageFeed } from '../../../src/ui/dashboard/page-feed';
 import { NO_RECORDS } from '../../fixtures/offline/no-records';
 
 /** What the bench tells this process. */

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { LABEL } from '../../../src/core/docker/labels';
+import { LABEL } from '../../../src/core/stored/labels';
 import { COMMAND, cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { copyImage } from '../../lab/engines/docker-at';

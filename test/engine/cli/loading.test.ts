@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { requireContainer } from '../../../src/core/model/topology';
-import { shardFor } from '../../../src/topologies/failover/plan-failover';
+import { shardFor } from '../../../src/topologies/nodes/shard-roles';
 import { cli, start } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
 import { headOf, replicasOf } from '../../fixtures/shards';

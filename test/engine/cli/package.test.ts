@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { expect, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { builtInFolder } from '../../../src/core/docker/connection/built-in-engine';
+import { builtInFolder } from '../../../src/core/docker/built-in-engine';
 import { ensureStockClients, PYTHON } from '../../fixtures/client-programs';
 import { programOf } from '../../lab/engines/program';
 import { projectDir } from '../../lab/paths';

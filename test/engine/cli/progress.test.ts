@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../src/core/model/failure';
 import { requireContainer } from '../../../src/core/model/topology';
 import { createEngineApplication } from '../../../src/features';
-import { proposeNodeAction } from '../../../src/topologies/start-stop/propose-node-action';
+import { proposeNodeAction } from '../../../src/topologies/node-actions/propose-node-action';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, start, succeed } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';

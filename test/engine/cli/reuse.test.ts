@@ -6,7 +6,7 @@ import { Cluster, Redis } from 'ioredis';
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
-import { readReuseOffers, writeReuseOffer } from '../../../src/core/docker/records/temporary-marks';
+import { readReuseOffers, writeReuseOffer } from '../../../src/core/docker/records/reuse-offers';
 import { removeVolume } from '../../../src/core/docker/volumes/volumes';
 import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
 import { cli, startWithInput, succeed } from '../../fixtures/command-line';

@@ -1,23 +1,23 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { TOOLS } from '../../../src/api/tools';
 import { removeContainer } from '../../../src/core/docker/containers/containers';
-import { LABEL } from '../../../src/core/docker/labels';
-import { writeReuseOffer } from '../../../src/core/docker/records/temporary-marks';
+import { writeReuseOffer } from '../../../src/core/docker/records/reuse-offers';
+import { readLeasePins } from '../../../src/core/docker/records/run-pins';
 import {
   listLeaseVolumes,
   listTopologyVolumes,
   removeVolume,
 } from '../../../src/core/docker/volumes/volumes';
-import { readLeasePins } from '../../../src/core/locks/run-lease';
 import { requireExisting } from '../../../src/core/model/failure';
 import type { TemporaryState, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { render, type Text } from '../../../src/core/model/text';
 import { requireContainer } from '../../../src/core/model/topology';
+import { LABEL } from '../../../src/core/stored/labels';
 import { createEngineApplication } from '../../../src/features';
 import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
+import { removeLeftovers } from '../../../src/topologies/runs/run-cleanup';
+import { createTemporaryTopology } from '../../../src/topologies/runs/temporary-topology';
 import { makeTopologyPermanent } from '../../../src/topologies/temporary/keep-topology';
-import { removeLeftovers } from '../../../src/topologies/temporary/run-cleanup';
-import { createTemporaryTopology } from '../../../src/topologies/temporary/temporary-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
 import { Typist } from '../learn/console/typist';

@@ -1,8 +1,8 @@
 import { removeContainer } from '../../../src/core/docker/containers/containers';
 import type { Engine } from '../../../src/core/docker/engine';
-import { LABEL } from '../../../src/core/docker/labels';
 import { removeNetwork } from '../../../src/core/docker/networks/networks';
 import { removeVolume } from '../../../src/core/docker/volumes/volumes';
+import { LABEL } from '../../../src/core/stored/labels';
 
 interface Thing {
   readonly Name: string;

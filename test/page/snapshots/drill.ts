@@ -1,4 +1,4 @@
-import type { ActivityEntry } from '../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../src/core/model/activity-entry';
 import type { ClientImpact, DrillEvent, DrillReport } from '../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';

@@ -1,4 +1,4 @@
-import type { ActivityEntry, ActivityStep } from '../../../src/core/activity/entry';
+import type { ActivityEntry, ActivityStep } from '../../../src/core/model/activity-entry';
 import { type Text, text } from '../../../src/core/model/text';
 import { storedEventText as words } from '../../../src/core/stored/event-texts';
 import { NOW } from './nodes';

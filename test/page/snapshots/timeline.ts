@@ -1,4 +1,4 @@
-import type { ActivityEntry, ActivityStep } from '../../../src/core/activity/entry';
+import type { ActivityEntry, ActivityStep } from '../../../src/core/model/activity-entry';
 import { text } from '../../../src/core/model/text';
 import { NOW } from './nodes';
 

@@ -1,4 +1,4 @@
-import { LABEL } from '../../../src/core/docker/labels';
+import { LABEL } from '../../../src/core/stored/labels';
 import { docker } from '../../fixtures/docker-command';
 import { nextPorts } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';

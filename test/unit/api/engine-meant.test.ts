@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { contextForEngine } from '../../../src/ui/core/assistant-tools';
+import { contextForEngine } from '../../../src/ui/assistant-tools';
 import type { CommandContext } from '../../../src/ui/core/command-context';
 import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CLI_ACTION_NAMES } from '../../../src/cli/core/advice';
+import { explainPasswordValue, readLogin } from '../../../src/cli/core/arguments/password';
 import { createProgram } from '../../../src/cli/program';
-import { explainPasswordValue, readLogin } from '../../../src/cli/topologies/arguments/password';
-import { withProgramSeparator } from '../../../src/cli/topologies/run/run-arguments';
+import { withProgramSeparator } from '../../../src/cli/run/run-arguments';
 
 const program = await createProgram();
 

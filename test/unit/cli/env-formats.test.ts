@@ -1,6 +1,6 @@
 import { parseEnv } from 'node:util';
 import { expect, test } from 'vitest';
-import { type EnvFormat, envLines } from '../../../src/cli/topologies/run/env-formats';
+import { type EnvFormat, envLines } from '../../../src/cli/user-program/env-formats';
 
 test('a .env file is read back unchanged, and has quotes only where it needs them', () => {
   const variables = {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { renderForCli } from '../../../src/cli/core/output';
 import type { Engine } from '../../../src/core/docker/engine';
 import { defaultSpec } from '../../../src/core/model/spec';
-import { swarmWarnings } from '../../../src/topologies/create/propose-creation';
+import { swarmWarnings } from '../../../src/topologies/up/propose-creation';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 test('machines with a public address cause a warning that names the option, unless they get no nodes', async () => {

@@ -4,7 +4,7 @@ import { Output, renderForCli } from '../../../src/cli/core/output';
 import { Failure } from '../../../src/core/model/failure';
 import { render, text } from '../../../src/core/model/text';
 import { userAction } from '../../../src/core/model/user-actions';
-import { StrategyNeeded } from '../../../src/diagnosis/repair/plans/strategy';
+import { StrategyNeeded } from '../../../src/diagnosis/repair-plans/strategy';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { templateCalls } from '../project/manifest/templates';
 

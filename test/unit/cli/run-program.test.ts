@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runInForeground, startInBackground } from '../../../src/cli/topologies/run/run-program';
+import { runInForeground, startInBackground } from '../../../src/cli/user-program/run-program';
 import { Failure } from '../../../src/core/model/failure';
 
 // Every platform refuses an empty name before it starts anything, as Windows does a name with ^ or %.

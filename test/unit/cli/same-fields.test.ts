@@ -9,8 +9,8 @@ import {
   specWithDefaults,
   withSpecOptions,
 } from '../../../src/cli/topologies/arguments/spec-options';
-import { unsetLines } from '../../../src/cli/topologies/run/env-formats';
-import { staleVariables } from '../../../src/cli/topologies/run/stale-variables';
+import { unsetLines } from '../../../src/cli/user-program/env-formats';
+import { staleVariables } from '../../../src/cli/user-program/stale-variables';
 import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
 import {
   SHAPE_NAMES,

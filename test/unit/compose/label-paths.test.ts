@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
 import { expect, test } from 'vitest';
-import { locateProjectFiles } from '../../../src/compose/projects/project-containers';
+import { locateProjectFiles } from '../../../src/compose/projects/label-paths';
 
 test.each([
   ['as they are', posix, '/p', '/p/a.yml,/p/b.yml', ['/p', '/p/a.yml', '/p/b.yml']],

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { requireExisting } from '../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import { waitUntilSettled } from '../../../src/topologies/apply/rolling-restart/hand-over';
+import { waitUntilSettled } from '../../../src/topologies/apply/rolling-restart/rollout';
 import { waitForLoading } from '../../../src/topologies/nodes/await-loading';
 import { answering, changed, replication } from '../../fixtures/offline/broken';
 import { replica } from '../../fixtures/offline/observed';

@@ -2,7 +2,7 @@ import { type Argument, type Command, InvalidArgumentError, type Option } from '
 import { MASK } from '../../../core/model/mask';
 import { closestWord } from '../../../core/model/util/closest-word';
 import { exampleOfCommand, exampleSentence, visibleChoicesOf } from '../options';
-import { maskArgumentSecrets } from '../output';
+import { maskArgumentSecrets } from '../without-secrets';
 import { wrapNote } from '../wrap-lines';
 import {
   type CommandLinePart,

@@ -4,7 +4,7 @@ import { Argument, type Command, Option } from 'commander';
 import { silentLog } from '../../../core/model/log';
 import { stripControlChars } from '../../../core/model/quoting';
 import { observedRole } from '../../../core/model/topology';
-import { relistAllEngines } from '../../../core/monitor/lookup';
+import { relistAllEngines } from '../../../core/sessions/lookup';
 import { listTopologies } from '../../../topologies/find-topologies';
 import { createApplication } from '../application';
 import { completionCandidates, type ListTopologyNames } from './candidates';

@@ -6,9 +6,9 @@ import { text } from '../../../core/model/text';
 import { locateNode, NodeInsteadOfTopology } from '../../../topologies/find-topologies';
 import { listNodesSentence, UsageError } from '../../core/arguments/usage-error';
 import { EXIT_FAILED, EXIT_USAGE_ERROR } from '../../core/exit-codes';
-import { openTopologyForCommand } from '../../core/find-topology';
+import { ambiguousNodeError, openTopologyForCommand } from '../../core/find-topology';
 import { type CliInvocation, type CommandTraits, runCliCommand } from '../../core/invocation';
-import { ambiguousNodeError, exampleNode, explainUnclearNode } from './wrong-nodes';
+import { exampleNode, explainUnclearNode } from './wrong-nodes';
 
 interface NodeOperands {
   /** The first operand: the name of a topology, or of a node. */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { SWARM_PREFIX } from '../../../core/docker/connection/endpoint';
+import { SWARM_PREFIX } from '../../../core/docker/endpoint';
 import type { ClientLocation } from '../../../core/model/connection-info';
 import { Failure } from '../../../core/model/failure';
 import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
@@ -9,7 +9,6 @@ import { text } from '../../../core/model/text';
 import { parseJson } from '../../../core/model/util/json';
 import { withChangedFields } from '../../../topologies/apply/wanted-spec';
 import { seedOf } from '../../../topologies/backup/seed';
-import { type UpRequest, withChosenPassword } from '../../../topologies/create/propose-creation';
 import { type PortNeeds, portNeeds } from '../../../topologies/create/wanted-ports';
 import { loadTopologyFile } from '../../../topologies/topology-file/load-topology-file';
 import {
@@ -17,10 +16,11 @@ import {
   specFromFields,
   type TopologyFields,
 } from '../../../topologies/topology-file/topology-fields';
+import { type UpRequest, withChosenPassword } from '../../../topologies/up/propose-creation';
+import { PASSWORD_SOURCES } from '../../core/arguments/password';
 import { UsageError } from '../../core/arguments/usage-error';
 import type { CliInvocation } from '../../core/invocation';
 import { collectRepeated, parseWholeNumber } from '../../core/options';
-import { PASSWORD_SOURCES } from './password';
 
 /** The clients of a cluster run on this machine, or in containers if its nodes may be on several machines. */
 export const defaultClientFields = (shape: unknown, engine = ''): TopologyFields =>

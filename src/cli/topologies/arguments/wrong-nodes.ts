@@ -5,13 +5,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, mastersOf, observedRole } from '../../../core/model/topology';
 import { closestWord } from '../../../core/model/util/closest-word';
-import type { NodeInsteadOfTopology } from '../../../topologies/find-topologies';
-import {
-  type CommandLinePart,
-  exampleArgsOf,
-  isOperand,
-  parseCommandLineParts,
-} from '../../core/arguments/typed-line';
+import { type CommandLinePart, exampleArgsOf, parseCommandLineParts } from '../../core/arguments/typed-line';
 import { listMastersSentence, UsageError } from '../../core/arguments/usage-error';
 
 /** The node that a name probably stands for. */
@@ -55,28 +49,6 @@ export function explainUnclearNode(error: unknown, command: Command, { nodes }: 
       ),
     },
   );
-}
-
-/**
- * The error for a node's name that several topologies have.
- * @param topologyPosition whether the example names the topology before the node, or in its place
- */
-export function ambiguousNodeError(
-  { what, next, owners }: NodeInsteadOfTopology,
-  command: Command,
-  topologyPosition: 'before' | 'instead',
-): UsageError {
-  const parts = parseCommandLineParts(command);
-  const otherOperands = parts.filter(isOperand).slice(1);
-  const bestMatch =
-    owners.find(({ topology }) =>
-      otherOperands.every(({ value = '' }) => findNodesByName(topology.nodes, value).length > 0),
-    ) ?? owners[0];
-  const rest = topologyPosition === 'before' ? parts : parts.toSpliced(parts.findIndex(isOperand), 1);
-  return new UsageError(what, {
-    choices: next,
-    example: exampleArgsOf(command, [{ value: bestMatch.name }, ...rest]),
-  });
 }
 
 /**

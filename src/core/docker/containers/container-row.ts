@@ -6,7 +6,7 @@ import { shortContainerId } from '../../model/format';
 import type { ContainerFacts, ContainerState } from '../../model/snapshot';
 import { networkHolderName, sharesNetwork } from '../../model/spec';
 import { imageProblem } from '../../model/validate-spec';
-import { LABEL, type NodeLabels, readNodeLabels } from '../labels';
+import { LABEL, type NodeLabels, readNodeLabels } from '../../stored/labels';
 
 /** An entry of the engine's list. */
 export interface ListedContainer extends Dockerode.ContainerInfo {

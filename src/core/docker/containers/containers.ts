@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
+import type { ContainerSettings } from '../../model/container-settings';
 import { errorMessage, Failure, ignoreErrors, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
@@ -13,8 +14,8 @@ import {
 } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
 import { engineErrorMessage, ignoreNotFound, isConflict, isNotModified } from '../engine-errors';
-import { withPortHolder } from '../networks/port-holders';
 import { createVolume, removeVolume } from '../volumes/volumes';
+import { withPortHolder } from './port-holders';
 
 interface ContainerOptions {
   readonly name: string;
@@ -359,18 +360,6 @@ export async function readCpuUsage(engine: Engine, id: string): Promise<number |
   const elapsedMs = Date.parse(read) - Date.parse(preread);
   // If there was no previous reading, its time is in the year 1.
   return usedNs >= 0 && elapsedMs > 0 && elapsedMs < 60_000 ? usedNs / 1e6 / elapsedMs : undefined;
-}
-
-/** User settings that apply to every container created. */
-export interface ContainerSettings {
-  /** Memory limit in MB (2^20 bytes); 0 for none. */
-  readonly memoryMb: number;
-  /** Limit on processes and threads; 0 for none. */
-  readonly pidsLimit: number;
-  /** The address on the engine's host where ports are published. */
-  readonly publishOn: string;
-  /** Whether Docker encrypts the traffic between containers on different machines of a Swarm. */
-  readonly encryptNetwork?: boolean | undefined;
 }
 
 /** Defaults: no limits, and ports reachable only from the engine's host. */

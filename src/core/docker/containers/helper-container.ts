@@ -6,11 +6,11 @@ import { DATA_DIR } from '../../model/config/node-paths';
 import { ignoreErrors, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
+import { LABEL } from '../../stored/labels';
 import { dialModem } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
 import { isEngineErrorResponse, isNotFound, isNotModified } from '../engine-errors';
 import { combinedOutput, Demultiplexer } from '../exec/demux';
-import { LABEL } from '../labels';
 import { removeContainer, requestCreateContainer, startContainer } from './containers';
 import { listHelperContainers, requestContainerList } from './list-containers';
 

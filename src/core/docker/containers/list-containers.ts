@@ -1,10 +1,10 @@
 import type Dockerode from 'dockerode';
 import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
+import { hasOurLabels, LABEL, withoutInheritedLabels } from '../../stored/labels';
 import { withFixedAddresses } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
 import { hasContainerVanished, isNotFound } from '../engine-errors';
-import { hasOurLabels, LABEL, withoutInheritedLabels } from '../labels';
 import { type ContainerRow, parseContainerRow, withSharedNetwork } from './container-row';
 
 const MAX_ATTEMPTS = 3;

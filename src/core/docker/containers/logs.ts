@@ -1,6 +1,6 @@
 import { parseMaskedLog } from '../../known-passwords';
-import { lastRunEntries } from '../../logs/parse-log';
 import { shortContainerId } from '../../model/format';
+import { lastRunEntries } from '../../model/parse/last-run';
 import { text } from '../../model/text';
 import { type Engine, isBuiltInEngine, requestEngine, requestEngineStream } from '../engine';
 import { combinedOutput, Demultiplexer } from '../exec/demux';

@@ -4,10 +4,11 @@
  */
 
 import { posix } from 'node:path';
+import type { FileOwner } from '../../model/util/tar-file';
 import { isPodman } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
 import { type ContainerPath, putFiles, readFailedText, readTarHeader, runScriptOnPath } from './files';
-import type { FileOwner, UnpackedFile } from './tar';
+import type { UnpackedFile } from './tar';
 
 /** The owner of a folder in a container, or undefined if there is no such folder. @throws Failure, Cancelled */
 export async function readFolderOwner(

@@ -3,20 +3,13 @@ import type { TarHeader } from 'modern-tar';
 import { errorMessage, Failure } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
+import type { TarFile, TarFolder } from '../../model/util/tar-file';
+import { LABEL } from '../../stored/labels';
 import { inspectContainer } from '../containers/containers';
 import { runInTemporaryContainer } from '../containers/helper-container';
 import { type Engine, requestEngine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
-import { LABEL } from '../labels';
-import {
-  beginningOfFile,
-  firstHeader,
-  packFiles,
-  type TarFile,
-  type TarFolder,
-  type UnpackedFile,
-  unpackFiles,
-} from './tar';
+import { beginningOfFile, firstHeader, packFiles, type UnpackedFile, unpackFiles } from './tar';
 
 /** Files read from containers are small; anything larger is not what we expected. Bytes. */
 const MAX_FILE_BYTES = 64 * 1024 * 1024;

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import type Dockerode from 'dockerode';
 import { errorMessage } from '../../model/failure';
 import { parseJson } from '../../model/util/json';
-import { getProperty, getStringProperty, readDockerConfig } from '../connection/contexts';
+import { getProperty, getStringProperty, readDockerConfig } from '../contexts';
 
 /** What an engine sends to a registry to log in. */
 type RegistryLogin = Dockerode.AuthConfigObject;

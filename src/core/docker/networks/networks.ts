@@ -2,11 +2,11 @@ import type Dockerode from 'dockerode';
 import { Failure, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
+import { LABEL } from '../../stored/labels';
 import { cancelableDelay } from '../../wait';
 import { inspectContainer } from '../containers/containers';
 import { type Engine, requestEngine } from '../engine';
 import { engineErrorMessage, ignoreNotFound, isEngineErrorResponse, isNotFound } from '../engine-errors';
-import { LABEL } from '../labels';
 
 /** An IPv4 network and its addresses currently in use. */
 interface NetworkAddresses extends SubnetConfig {

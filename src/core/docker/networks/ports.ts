@@ -1,8 +1,8 @@
 import { connect, createServer, isIPv6 } from 'node:net';
 import { timeLimits } from '../../time-limits';
+import { listHeldPorts } from '../containers/port-holders';
 import type { Engine } from '../engine';
 import { execInContainer } from '../exec/exec';
-import { listHeldPorts } from './port-holders';
 
 /** The host ports that the engine's containers publish or will need again. @throws Failure, Cancelled */
 export const listTakenPorts = async (engine: Engine, signal?: AbortSignal): Promise<Set<number>> =>

@@ -9,12 +9,12 @@ import { Failure } from '../../model/failure';
 import { networkHolderName } from '../../model/spec';
 import { text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
+import { LABEL, type TopologyLabels, writeTopologyLabels } from '../../stored/labels';
 import { type ContainerRow, findNetworkHolder, isRunningOrPaused } from '../containers/container-row';
 import { createContainer, inspectContainer, startContainer, stopContainer } from '../containers/containers';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
-import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';
 
 interface HolderOptions {
   readonly topology: TopologyLabels;

@@ -8,17 +8,12 @@ import { machinesOf } from '../../model/machines';
 import type { AppliedRecord } from '../../model/observed/applied-record';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { readAppliedRecord } from '../../stored/applied-record';
+import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { putFiles, readPlainFile } from '../files/files';
-import { LABEL, writeTopologyLabels } from '../labels';
-import {
-  createVolume,
-  listVolumesWithLabel,
-  removeVolume,
-  type VolumeRow,
-  volumesWithLabel,
-} from '../volumes/volumes';
+import { createVolume, listVolumesWithLabel, removeVolume, volumesWithLabel } from '../volumes/volumes';
 
 export const APPLIED_VOLUME_PREFIX = 'redis-topology-lab-spec-';
 

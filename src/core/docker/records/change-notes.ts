@@ -5,7 +5,6 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { processLabels } from '../../locks/holder-process';
 import { DATA_DIR } from '../../model/config/node-paths';
 import type { ChangeNote, SavedSettings } from '../../model/observed/change-note';
 import type { ContainerFacts, TopologySnapshot } from '../../model/snapshot';
@@ -15,13 +14,15 @@ import {
   readSavedSettings,
   type StoredChangeNote,
 } from '../../stored/change-note';
+import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import { createContainer, inspectContainer } from '../containers/containers';
 import { removeUnstartedHelpersOfVolume } from '../containers/helper-container';
 import { listHelperContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { putFiles, readContainerFile } from '../files/files';
-import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listAllVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
+import { processLabels } from '../holder-process';
+import { createVolume, listAllVolumes, removeVolume } from '../volumes/volumes';
 
 export const CHANGES_VOLUME_PREFIX = 'redis-topology-lab-changes-';
 

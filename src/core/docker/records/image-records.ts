@@ -4,10 +4,10 @@
  */
 
 import { parseJson } from '../../model/util/json';
+import { LABEL } from '../../stored/labels';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
-import { LABEL } from '../labels';
 import { createVolume, hasVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
 
 interface ImageQuestion<T> {

@@ -12,14 +12,15 @@ import { isPartitioned, type Partition, type UnhealedPartition } from '../../mod
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { requireContainer } from '../../model/topology';
 import { isRecord, parseJson } from '../../model/util/json';
+import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import type { ContainerRow } from '../containers/container-row';
 import { inspectContainer } from '../containers/containers';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readPlainFile } from '../files/files';
-import { LABEL, writeTopologyLabels } from '../labels';
 import { observeCut, PARTITION_LOOPBACK } from '../networks/observed-cut';
-import { createVolume, listVolumesWithLabel, removeVolume, type VolumeRow } from '../volumes/volumes';
+import { createVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
 import { type IndexedContainer, readPartitionCopy, writePartitionCopy } from './partition-copy';
 
 export const PARTITION_VOLUME_PREFIX = 'redis-topology-lab-partition-';

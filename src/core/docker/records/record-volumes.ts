@@ -1,9 +1,10 @@
 import { hash } from 'node:crypto';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { parseJson } from '../../model/util/json';
+import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import type { Engine } from '../engine';
-import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listVolumesWithLabel, removeVolume, type VolumeRow } from '../volumes/volumes';
+import { createVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
 
 /** Keeps a record in the label of an empty volume. Labels cannot change, so an earlier volume is replaced. @throws Failure */
 export async function writeRecordVolume(

@@ -7,14 +7,14 @@ import { randomUUID } from 'node:crypto';
 import type { TopologySnapshot, UnfinishedRestore } from '../../model/snapshot';
 import { isRecord, parseJson } from '../../model/util/json';
 import { readLockoutRecord } from '../../stored/change-note';
+import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import type { Engine } from '../engine';
-import { LABEL, writeTopologyLabels } from '../labels';
 import {
   createVolume,
   hasVolume,
   listVolumesWithLabel,
   removeVolume,
-  type VolumeRow,
   volumesWithLabel,
 } from '../volumes/volumes';
 

@@ -2,10 +2,10 @@
 
 import type { StopRecord } from '../../model/copies/stop-record';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import { LABEL } from '../../stored/labels';
 import { isStopRecord } from '../../stored/stop-record';
 import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
-import { LABEL } from '../labels';
 import { removeVolume } from '../volumes/volumes';
 import {
   listRecordVolumes,

@@ -6,9 +6,9 @@
 import { hasProcess } from '../../model/node-presence';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { isRecord } from '../../model/util/json';
+import { LABEL } from '../../stored/labels';
 import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
-import { LABEL } from '../labels';
 import { createVolume, removeVolume } from '../volumes/volumes';
 import { listRecordVolumes } from './record-volumes';
 

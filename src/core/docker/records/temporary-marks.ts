@@ -8,62 +8,19 @@
  * A topology without a mark is an ordinary one, so losing marks never costs data.
  */
 
-import { randomUUID } from 'node:crypto';
-import { readLeasePins } from '../../locks/run-lease';
 import { DATA_DIR } from '../../model/config/node-paths';
 import type { TemporaryState } from '../../model/snapshot';
+import type { TarFile } from '../../model/util/tar-file';
+import { LABEL, type TopologyLabels, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import type { ContainerRow } from '../containers/container-row';
 import { removeContainer } from '../containers/containers';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { putFiles, readContainerFile } from '../files/files';
-import type { TarFile } from '../files/tar';
-import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';
-import { createVolume, listTopologyVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
-
-/** While a topology of `run --reuse` is unused, an empty volume offers it to the next run. */
-export interface ReuseOffer {
-  readonly volume: string;
-  readonly topology: string;
-  readonly name: string;
-  /** The id of its image. */
-  readonly image: string;
-  /** A digest of what was asked for. */
-  readonly request: string;
-  /** A digest of how it was set up when it was new. */
-  readonly setup: string;
-  /** When it is due for removal, ms since 1970. */
-  readonly until: number;
-}
-
-/** @throws Failure */
-export function writeReuseOffer(
-  engine: Engine,
-  { topology, name, image, request, setup, until }: Omit<ReuseOffer, 'volume'>,
-): Promise<void> {
-  const labels = {
-    ...writeTopologyLabels({ topology, name }),
-    [LABEL.reusable]: [until, image, request, setup].join(' '),
-  };
-  return createVolume(engine, { name: `${name}-unused-${randomUUID().slice(0, 8)}`, labels });
-}
-
-/** @throws Failure */
-export const readReuseOffers = async (engine: Engine): Promise<ReuseOffer[]> =>
-  reuseOffersIn(await listTopologyVolumes(engine));
-
-/** The newest offers come first, so that spare ones expire. */
-export function reuseOffersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
-  const offers = volumes.flatMap(({ name: volume, labels }) => {
-    const [until, image, request, setup] = labels[LABEL.reusable]?.split(' ') ?? [];
-    const topology = labels[LABEL.topology];
-    const name = labels[LABEL.name];
-    return topology && name && image && request && setup
-      ? [{ volume, topology, name, image, request, setup, until: Number(until) }]
-      : [];
-  });
-  return offers.sort((a, b) => b.until - a.until);
-}
+import { createVolume, listTopologyVolumes, removeVolume } from '../volumes/volumes';
+import { type ReuseOffer, reuseOffersIn } from './reuse-offers';
+import { readLeasePins } from './run-pins';
 
 const MARK_FILE = 'temporary';
 

@@ -1,15 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { LEASE_VOLUME_PREFIX } from '../../locks/lease';
-import { lastEighthOfSubnet } from '../../model/addresses/addresses';
+import { lastEighthOfSubnet } from '../../model/addresses/subnets';
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
 import { distinctBy } from '../../model/util/collections';
+import { LABEL, LEASE_VOLUME_PREFIX } from '../../stored/labels';
 import { timeLimits } from '../../time-limits';
 import { retry } from '../../wait';
 import type { ListedContainer } from '../containers/container-row';
 import { connectionProblemOf, engineErrorMessage, ignoreNotFound, isNotFound } from '../engine-errors';
-import { LABEL } from '../labels';
 import { GET_REQUEST, hostNameOfMachineName, type ModemRequest, type SwarmMachine } from './swarm-machines';
 
 /** How long a machine may take to report a removed container, ms. After a manager's restart it must reconnect first. */

@@ -3,7 +3,7 @@ import type { Failure } from '../../model/failure';
 import type { SwarmMachineInfo } from '../../model/machines';
 import type { AbsentMachine } from '../../model/snapshot';
 import type { Text } from '../../model/text';
-import type { EngineEndpoint } from '../connection/endpoint';
+import type { EngineEndpoint } from '../endpoint';
 import { Engine } from '../engine';
 import { engineFailure } from '../engine-errors';
 import {

@@ -2,16 +2,10 @@ import type { Backup } from '../../model/backup';
 import { ignoreErrors, throwIfCancelled } from '../../model/failure';
 import { text } from '../../model/text';
 import { readBackupLabel } from '../../stored/backup-record';
+import { LABEL } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import { type Engine, requestEngine } from '../engine';
 import { engineErrorMessage, isNotFound } from '../engine-errors';
-import { LABEL } from '../labels';
-
-export interface VolumeRow {
-  readonly name: string;
-  readonly labels: Readonly<Record<string, string>>;
-  /** On our clock, ms since 1970; undefined if the engine does not say. */
-  readonly createdAt?: number;
-}
 
 /**
  * Creates a named volume. Engines report success even if a volume with that name exists, so use a fresh name if it must

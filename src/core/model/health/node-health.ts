@@ -28,9 +28,10 @@ import {
 } from '../topology';
 import { groupBy, mostCommon } from '../util/collections';
 import { deepEqual } from '../util/deep-equal';
+import { hasMasterOnOtherSide } from './describe-split';
 import { isInReplicationLoop } from './replica-chains';
 import { fullSyncState, sustainedLagBytes } from './replica-progress';
-import { hasMasterOnOtherSide, isOnCutOffSide, observedPartitionOf, successorAcrossPartition } from './sides';
+import { isOnCutOffSide, observedPartitionOf, successorAcrossPartition } from './sides';
 
 export const createHealth = (level: HealthLevel, sentence: Text): Health => ({ level, sentence });
 

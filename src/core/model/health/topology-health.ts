@@ -21,6 +21,7 @@ import {
   topologyStructure,
 } from '../topology';
 import { describeMissing } from './describe-missing';
+import { describePartition, hurtsClients, partitionHeadline } from './describe-split';
 import {
   containerHealth,
   createHealth,
@@ -32,7 +33,7 @@ import {
   summarizeNodeProblems,
   worseLevel,
 } from './node-health';
-import { describePartition, hurtsClients, observedPartitionOf, partitionHeadline } from './sides';
+import { observedPartitionOf } from './sides';
 
 function replicationHealth(snapshot: TopologySnapshot): Health {
   const nodes = dataNodes(snapshot);

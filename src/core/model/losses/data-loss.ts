@@ -1,4 +1,4 @@
-import type { WriteCount } from '../format';
+import type { WriteCount } from '../write-count';
 
 /** Data that a master had acknowledged, and that its topology no longer serves. Nodes are given by id. */
 export type DataLoss = {

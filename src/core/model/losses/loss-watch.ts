@@ -1,11 +1,11 @@
 import type { Backup } from '../backup';
 import type { StreamPosition } from '../copies/copy';
 import { forkPositionOf } from '../copies/running-copy';
-import type { WriteCount } from '../format';
 import { hasProcess } from '../node-presence';
 import { areSeparated } from '../observed/partition';
 import type { DataAnswer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
 import { dataNodes, masterChosenBySentinels } from '../topology';
+import type { WriteCount } from '../write-count';
 import type { DataLoss } from './data-loss';
 import { WriteHistory, writesBetween } from './write-history';
 

@@ -4,11 +4,11 @@
  */
 
 import { endOfStream, type StreamPosition } from '../copies/copy';
-import type { WriteCount } from '../format';
 import { commandCounts } from '../parse/client-list';
 import type { Info } from '../parse/info';
 import type { TopologySnapshot } from '../snapshot';
 import { findNodeAt } from '../topology';
+import type { WriteCount } from '../write-count';
 import { findRefusingStreamId, knownForks, type ReplicationLogs } from './replication-log';
 import type { Rollback } from './restarted-masters';
 import { lastSharedOffset } from './stream-forks';

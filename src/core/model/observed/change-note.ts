@@ -36,7 +36,7 @@ export interface TemporarySettingChange extends ChangedNode {
   readonly during: string;
 }
 
-/** A restore has restricted all users. Their rules are kept on the server (topologies/backup/lockout/lockout.ts). */
+/** A restore has restricted all users. Their rules are kept on the server (topologies/lockout/lockout.ts). */
 export interface LockoutChange extends ChangedNode {
   readonly kind: 'lockout';
   /** The name of the temporary user. */

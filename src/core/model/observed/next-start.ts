@@ -1,4 +1,4 @@
-import type { FilePosition } from '../../startup/traced';
+import type { FilePosition } from '../file-location';
 import type { Text } from '../text';
 
 /**

@@ -1,13 +1,7 @@
 // Where an address leads. Rules ask here, so that none takes an address that it does not know for an outdated one.
 
-import {
-  hostOf,
-  isHostAlias,
-  isInSubnet,
-  isIpAddress,
-  isLocalhost,
-  isPublicAddress,
-} from '../addresses/addresses';
+import { hostOf, isHostAlias, isIpAddress, isLocalhost, isPublicAddress } from '../addresses/addresses';
+import { isInSubnet } from '../addresses/subnets';
 import { allPeerReports } from '../answers/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { memoizeByObject } from '../util/collections';

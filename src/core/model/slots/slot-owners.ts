@@ -1,15 +1,13 @@
 import { clusterViewOf, ownSlots, peersOf, slotsReportedByPeer } from '../cluster-facts';
-import type { FoundStrandedKeys } from '../observed/evidence';
 import {
   countSlots,
-  includesSlot,
   mergeSlotRanges,
   SLOT_COUNT,
   type SlotRange,
   slotRangesWhere,
   subtractSlots,
 } from '../slot-ranges';
-import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { TopologySnapshot } from '../snapshot';
 import { mastersOf, observedRole } from '../topology';
 import { deepEqual } from '../util/deep-equal';
 
@@ -113,20 +111,4 @@ function claimsByClusterId(snapshot: TopologySnapshot) {
 export function openSlots({ nodes }: TopologySnapshot): number[] {
   const open = nodes.flatMap((n) => clusterViewOf(n)?.open ?? []);
   return [...new Set(open.map(({ slot }) => slot))].sort((a, b) => a - b);
-}
-
-/**
- * The keys that a master has in slots of other masters; undefined if none are known. They were counted up to a minute
- * ago, so slots that it now owns or imports are left out.
- */
-export function strandedKeysOn(node: NodeSnapshot): FoundStrandedKeys | undefined {
-  const stranded = node.evidence?.strandedKeys;
-  const view = clusterViewOf(node);
-  if (stranded?.kind !== 'found' || !view || observedRole(node) !== 'master') return undefined;
-  if (!stranded.slots) return stranded;
-  const foreign = view.peers.flatMap(({ id, slots }) => (id === view.myId ? [] : slots));
-  const open = new Set(view.open.map(({ slot }) => slot));
-  const slots = stranded.slots.filter(({ slot }) => includesSlot(foreign, slot) && !open.has(slot));
-  const keys = slots.reduce((sum, one) => sum + one.keys, 0);
-  return keys > 0 ? { ...stranded, keys, slots } : undefined;
 }

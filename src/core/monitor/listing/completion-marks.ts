@@ -1,7 +1,6 @@
 import type { ContainerRow } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { readContainerFile, statFile } from '../../docker/files/files';
-import type { NodeLabels } from '../../docker/labels';
 import {
   COMPLETION_MARKER_CONTENT,
   COMPLETION_MARKER_FILE,
@@ -10,6 +9,7 @@ import {
 } from '../../model/config/node-paths';
 import { debugOnError } from '../../model/failure';
 import type { Log } from '../../model/log';
+import type { NodeLabels } from '../../stored/labels';
 import { type LabeledNode, nodesWithCompletionMark } from './topologies-from-labels';
 
 /**

@@ -1,12 +1,13 @@
 import type { ContainerRow } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
-import { LABEL, writeTopologyLabels } from '../../docker/labels';
-import { createVolume, type VolumeRow } from '../../docker/volumes/volumes';
+import { createVolume } from '../../docker/volumes/volumes';
 import { type ExerciseNote, keyOfNote } from '../../model/exercise-progress';
 import { Failure } from '../../model/failure';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';
 import { readStoredExercise, type StoredExercise } from '../../stored/exercise-records';
+import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import { packRecords } from '../../stored/records';
 import type { ExerciseRecord, Store } from '../store';
 

@@ -4,12 +4,12 @@ import {
   isInFormerNetwork,
 } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
-import { LABEL, readTopologyLabels, type TopologyLabels } from '../../docker/labels';
 import { listTopologyNetworks, type NetworkRow } from '../../docker/networks/networks';
-import { listTopologyVolumes, type VolumeRow } from '../../docker/volumes/volumes';
+import { listTopologyVolumes } from '../../docker/volumes/volumes';
 import type { MissingParts } from '../../model/snapshot';
 import { sharesNetwork } from '../../model/spec';
-import { type NodeVolume, readNodeVolume } from '../../stored/node-volumes';
+import { LABEL, readTopologyLabels, type TopologyLabels } from '../../stored/labels';
+import { type NodeVolume, readNodeVolume, type VolumeRow } from '../../stored/node-volumes';
 
 /** A topology with neither containers nor data is shown only after it has been in that state for this long, ms. */
 const NO_CONTAINERS_GRACE_MS = 3000;

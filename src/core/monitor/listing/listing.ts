@@ -2,7 +2,6 @@ import type { ContainerRow } from '../../docker/containers/container-row';
 import { listAllContainers, listTopologyContainers } from '../../docker/containers/list-containers';
 import type { Engine } from '../../docker/engine';
 import type { EngineEvent } from '../../docker/events';
-import { LABEL } from '../../docker/labels';
 import { listTopologyNetworks } from '../../docker/networks/networks';
 import { markStrandedNodes } from '../../docker/networks/shared-network';
 import { appliedRecordsIn } from '../../docker/records/applied-records';
@@ -18,7 +17,6 @@ import {
   listAllVolumes,
   listTopologyVolumes,
   readBackupList,
-  type VolumeRow,
   volumesWithLabel,
 } from '../../docker/volumes/volumes';
 import { warnOnError } from '../../model/failure';
@@ -27,6 +25,8 @@ import type { ChangeNote } from '../../model/observed/change-note';
 import type { InterruptedDrill } from '../../model/observed/interrupted-drill';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { readDrillRecord } from '../../stored/drill-record';
+import { LABEL } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
 import type { MonitorContext } from '../monitor-context';
 import { CoalescingQueue } from '../turns';
 import { AppliedCopies } from './applied-copies';

@@ -1,5 +1,4 @@
 import { type ContainerRow, isDuplicateDuringReplacement } from '../../docker/containers/container-row';
-import type { NodeLabels, TopologyLabels } from '../../docker/labels';
 import { answerWithoutPolling } from '../../model/answers/node-answers';
 import { type AppliedRecord, recordedSpec } from '../../model/observed/applied-record';
 import { withCurrentSizes } from '../../model/sizes';
@@ -12,6 +11,7 @@ import type {
   TopologySnapshot,
 } from '../../model/snapshot';
 import { nodeCount, type Shape, type Spec } from '../../model/spec';
+import type { NodeLabels, TopologyLabels } from '../../stored/labels';
 import { toMissingNode } from '../../stored/node-volumes';
 import type { MissingResources } from './known-remains';
 

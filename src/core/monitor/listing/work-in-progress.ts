@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import type { Engine } from '../../docker/engine';
-import type { NodeLabels } from '../../docker/labels';
+import { isCreatorAlive } from '../../docker/holder-process';
 import type { RestoreRecord } from '../../docker/records/restore-records';
 import { listAllLeaseVolumes, listAllVolumes } from '../../docker/volumes/volumes';
-import { isCreatorAlive } from '../../locks/holder-process';
 import { LeaseWatch } from '../../locks/lease-watch';
 import { isWorkLeaseOf } from '../../locks/work-lease';
 import { errorMessage } from '../../model/failure';
 import type { Log } from '../../model/log';
 import { type ChangedNode, type ChangeNote, isChangeOf, isNoteOf } from '../../model/observed/change-note';
 import type { TopologySnapshot, UnfinishedRestore } from '../../model/snapshot';
+import type { NodeLabels } from '../../stored/labels';
 
 /** How often leases are read while waiting for a renewal, ms. */
 const LEASE_POLL_INTERVAL_MS = 200;

@@ -1,8 +1,5 @@
 import {
-  type AclLogEntry,
   type ConfigEvidence,
-  type ErrorCounts,
-  type MisdirectedCommandCounts,
   type MonitoredMasterEvidence,
   type NodeEvidence,
   pickObservedSettings,
@@ -12,79 +9,20 @@ import {
   type SlotKeys,
 } from '../../model/observed/evidence';
 import { needsClusterRefresh, parseTimeSeriesUse } from '../../model/observed/time-series';
-import { commandCounts, parseClientList } from '../../model/parse/client-list';
+import { commandCounts } from '../../model/parse/client-list';
 import { type Info, parseInfo } from '../../model/parse/info';
 import { flatRepliesToMaps, flatReplyToMap } from '../../model/parse/sentinel';
 import { timeLimits } from '../../time-limits';
 import type { NodeConnection } from '../connection';
 import { ServerError } from '../reply';
 import { passwordFingerprint, queryDeniedCommands, readServerAccess } from './query-access';
-
-// These queries read what a server has recorded about the clients that connect to it.
-
-const ACL_LOG_COMMAND = ['ACL', 'LOG', '20'];
-
-/** Undefined if the server refused the command. */
-export function parseAclLog(reply: unknown): AclLogEntry[] | undefined {
-  if (!Array.isArray(reply)) return undefined;
-  return flatRepliesToMaps(reply).flatMap((fields): AclLogEntry | [] => {
-    const reason = fields.get('reason');
-    // Keys are the user's data, and no failover depends on them.
-    if (reason !== 'auth' && reason !== 'command' && reason !== 'channel') return [];
-    return {
-      reason,
-      object: (fields.get('object') ?? '').toLowerCase(),
-      // The name in a failed login may be a password that was put in its place.
-      user: reason === 'auth' ? undefined : fields.get('username'),
-      host: parseClientList(fields.get('client-info') ?? '')[0]?.host ?? '',
-      count: Number(fields.get('count')),
-      ageSeconds: Number(fields.get('age-seconds')),
-    };
-  });
-}
-
-const ERROR_COUNTER_PATTERN = /^(rejected_connections|errorstat_(NOAUTH|WRONGPASS|NOPERM|EXECABORT))$/;
-
-const errorCountsIn = (info: Info): ErrorCounts =>
-  Object.fromEntries(
-    [...info].flatMap(([name, value]) =>
-      ERROR_COUNTER_PATTERN.test(name) ? [[name, Number(/\d+/.exec(value)?.[0])]] : [],
-    ),
-  );
-
-/** Before Redis 7.0, all subcommands count as one. */
-const SLOT_MAP_COMMANDS = ['cluster', 'cluster|slots', 'cluster|shards', 'cluster|nodes', 'cluster|info'];
-
-function wrongClientsIn(info: Info, commandStats: Info): MisdirectedCommandCounts {
-  const counts = commandCounts(commandStats);
-  const errorCount = (code: string): number =>
-    Number(/\d+/.exec(info.get(`errorstat_${code}`) ?? '')?.[0] ?? 0);
-  const slotMapCommands = info.get('cluster_enabled') === '1' ? [] : SLOT_MAP_COMMANDS;
-  return {
-    cluster: slotMapCommands.reduce((sum, command) => sum + (counts.get(command)?.refused ?? 0), 0),
-    readOnly: errorCount('READONLY'),
-    crossSlot: errorCount('CROSSSLOT'),
-  };
-}
-
-/**
- * The users as which sentinels are connected to a server. Undefined if it does not say.
- * @throws NoRoute, NoReply
- */
-async function querySentinelUsers(
-  connection: NodeConnection,
-  kind: 'data' | 'sentinel',
-): Promise<string[] | undefined> {
-  // Every sentinel subscribes to a data node, which may have thousands of other clients.
-  const [list] = await connection.batch([['CLIENT', 'LIST', 'TYPE', kind === 'data' ? 'pubsub' : 'normal']]);
-  if (typeof list !== 'string') return undefined;
-  const sentinels = parseClientList(list).filter(
-    // A sentinel may lack the permission to name its connection, but nobody else publishes to another sentinel.
-    ({ name, command }) =>
-      /^sentinel-\w{8}-(cmd|pubsub)$/.test(name) || (kind === 'sentinel' && command === 'publish'),
-  );
-  return [...new Set(sentinels.map(({ user }) => user || 'default'))];
-}
+import {
+  ACL_LOG_COMMAND,
+  errorCountsIn,
+  parseAclLog,
+  querySentinelUsers,
+  wrongClientsIn,
+} from './query-records';
 
 type AccessEvidence = Pick<
   NodeEvidence,

@@ -7,6 +7,7 @@ import { UnknownStart, unsupportedSyntaxError } from '../unknown';
 import { isKnownWord, isSingleValue, unknownText, unknownValue } from '../unknown-text';
 import { matchesPattern } from './conditions';
 import { Expander } from './expand';
+import { applyRedirections } from './redirect';
 import {
   childContext,
   type Evaluate,
@@ -15,7 +16,7 @@ import {
   type ShellContext,
   type ShellRun,
 } from './run';
-import { applyRedirections, evaluateSimpleCommand } from './simple-command';
+import { evaluateSimpleCommand } from './simple-command';
 import { type CommandOutcome, mapOutcome, type ShellState } from './state';
 import type { ShellCommand } from './syntax';
 

@@ -2,7 +2,6 @@ import { isLoopback } from '../../../core/model/addresses/addresses';
 import { ownSlots, peersById, selfPeer } from '../../../core/model/cluster-facts';
 import type { MisannouncedEvidence } from '../../../core/model/observed/evidence';
 import { classifyAddress } from '../../../core/model/rules/address-place';
-import { hasFixedAddress, shareNoNetwork } from '../../../core/model/rules/networks';
 import { evidenceLine, idsOf, observationLine, oncePerSnapshot } from '../../../core/model/rules/rule';
 import {
   SYMPTOMS_OF_DISCONNECTED_CLUSTER,
@@ -12,12 +11,6 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/
 import { containerOrPodId, hasContainerOrPod } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { hostOf, isPeerReachable } from '../../../core/model/topology';
-import { announcementMismatch } from '../../links/route';
-import { announcesPublishedPort } from '../../repair/plans/announcements';
-import { findWrongAnnouncement, sortedClusterMembersIn } from '../../repair/plans/cluster';
-import { findStaleLinks } from '../../repair/plans/meet';
-import { defineRule, type MatchDraft } from '../define-rule';
-import { replicasIn } from '../roles';
 import {
   type ClusterMember,
   clusterMembershipOf,
@@ -25,7 +18,14 @@ import {
   distinctPeerEntries,
   peerEntriesFor,
   peerLine,
-} from './cluster-views';
+} from '../../cluster-views';
+import { announcementMismatch } from '../../links/route';
+import { hasFixedAddress, shareNoNetwork } from '../../networks';
+import { announcesPublishedPort } from '../../repair-plans/announcements';
+import { findWrongAnnouncement, sortedClusterMembersIn } from '../../repair-plans/cluster';
+import { findStaleLinks } from '../../repair-plans/meet';
+import { replicasIn } from '../../roles';
+import { defineRule, type MatchDraft } from '../define-rule';
 
 interface DriftedNode {
   readonly node: NodeSnapshot;

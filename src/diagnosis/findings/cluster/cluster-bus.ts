@@ -1,6 +1,5 @@
 import { clusterViewOf, peersById } from '../../../core/model/cluster-facts';
 import { joinNames } from '../../../core/model/node-names';
-import { mostCommonNetwork, networksOf, shareNoNetwork } from '../../../core/model/rules/networks';
 import { observationLine, oncePerSnapshot } from '../../../core/model/rules/rule';
 import {
   SYMPTOMS_OF_DISCONNECTED_CLUSTER,
@@ -9,6 +8,15 @@ import {
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isNodeAt, isPeerReachable } from '../../../core/model/topology';
+import {
+  type ClusterMember,
+  clusterMembershipOf,
+  clusterMembersIn,
+  distinctPeerEntries,
+  duplicateIdGroupsIn,
+  peerEntriesFor,
+  peerLine,
+} from '../../cluster-views';
 import {
   type DownLink,
   describeUnreached,
@@ -19,17 +27,9 @@ import {
 } from '../../links/check-link';
 import { LINK_INPUTS } from '../../links/ends';
 import { joinRemedy } from '../../links/route';
+import { mostCommonNetwork, networksOf, shareNoNetwork } from '../../networks';
 import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
 import { driftedNodesIn } from './cluster-addresses';
-import {
-  type ClusterMember,
-  clusterMembershipOf,
-  clusterMembersIn,
-  distinctPeerEntries,
-  duplicateIdGroupsIn,
-  peerEntriesFor,
-  peerLine,
-} from './cluster-views';
 
 interface UnreachedMember {
   readonly target: ClusterMember;

@@ -16,11 +16,6 @@ import { text } from '../../../core/model/text';
 import { findNodeAt, isNodeAt } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { distinctBy, groupBy } from '../../../core/model/util/collections';
-import { settingLine, settingValueOf } from '../../links/ends';
-import { sortedClusterMembersIn } from '../../repair/plans/cluster';
-import { isNeverCreated } from '../../repair/plans/create-cluster';
-import { adviseCheckingMachine, defineRule, type MatchDraft, withholdIfMasterUnseen } from '../define-rule';
-import { replicasIn } from '../roles';
 import {
   type ClusterMember,
   clusterMembershipOf,
@@ -30,7 +25,13 @@ import {
   listedMasters,
   peerLine,
   peerLinesAbout,
-} from './cluster-views';
+} from '../../cluster-views';
+import { settingLine, settingValueOf } from '../../links/ends';
+import { sortedClusterMembersIn } from '../../repair-plans/cluster';
+import { isNeverCreated } from '../../repair-plans/create-cluster';
+import { replicasIn } from '../../roles';
+import { defineRule, type MatchDraft } from '../define-rule';
+import { adviseCheckingMachine, withholdIfMasterUnseen } from '../out-of-sight';
 
 export const WHY_MAJORITY_MATTERS = text(
   'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',

@@ -5,8 +5,6 @@ import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '.
 import { type Text, text } from '../../../core/model/text';
 import { findNodeAt, hasNoReplicaByChoice } from '../../../core/model/topology';
 import { distinctBy, groupBy } from '../../../core/model/util/collections';
-import { defineRule, type MatchDraft, quoteFirstFew, withholdIfMasterUnseen } from '../define-rule';
-import { findLostElectorate, isPeerGone, mayServeOthers } from './cluster-membership';
 import {
   type ClusterMember,
   claimOfSlot,
@@ -20,7 +18,10 @@ import {
   slotsWhere,
   unownedSlots,
   viewSignatureOf,
-} from './cluster-views';
+} from '../../cluster-views';
+import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
+import { withholdIfMasterUnseen } from '../out-of-sight';
+import { findLostElectorate, isPeerGone, mayServeOthers } from './cluster-membership';
 
 /** Masters with slots that do not answer, while a majority of masters still does. */
 export const slotOwnerDown = defineRule({

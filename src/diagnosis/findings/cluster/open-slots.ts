@@ -3,12 +3,18 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { type EvidenceLine, evidenceLine, observationLine } from '../../../core/model/rules/rule';
 import { formatSlots, toSlotRanges } from '../../../core/model/slot-ranges';
-import { strandedKeysOn } from '../../../core/model/slots/slot-owners';
+import { strandedKeysOn } from '../../../core/model/slots/stranded-keys';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { getOrCreate, groupBy } from '../../../core/model/util/collections';
+import {
+  type ClusterMember,
+  claimOfSlot,
+  clusterMembersIn,
+  slotClaims,
+  unownedSlots,
+} from '../../cluster-views';
 import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
-import { type ClusterMember, claimOfSlot, clusterMembersIn, slotClaims, unownedSlots } from './cluster-views';
 
 /**
  * Slots whose migration started but never finished. Slots that are open in the same way between the same nodes share a

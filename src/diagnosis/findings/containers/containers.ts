@@ -2,15 +2,15 @@ import { formatBytes } from '../../../core/model/format';
 import { joinFirstNames, joinNames } from '../../../core/model/node-names';
 import { isPaused } from '../../../core/model/node-presence';
 import { isWithinPath, type ModulesEvidence } from '../../../core/model/observed/evidence';
-import { HOST_NETWORK, networksOf } from '../../../core/model/rules/networks';
-import { withRecreationWarning } from '../../../core/model/rules/restart-advice';
 import { evidenceLine, idsOf, observationLine, reconnectRemedy } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence, symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerStatusOf, processFactsOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
-import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../../topologies/create/tls';
+import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../../topologies/server-config/tls';
+import { HOST_NETWORK, networksOf } from '../../networks';
+import { withRecreationWarning } from '../../restart-advice';
 import {
   combineMatches,
   defineRule,

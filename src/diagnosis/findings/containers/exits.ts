@@ -1,13 +1,4 @@
-import {
-  CRASH_MESSAGE,
-  DAMAGED_AOF_MESSAGE,
-  FATAL_MESSAGES,
-  findKnownMessage,
-  type KnownMessage,
-  UNRESOLVED_NAME_MESSAGE,
-} from '../../../core/logs/known-messages';
 import { joinFirstNames } from '../../../core/model/node-names';
-import { adviseRestart } from '../../../core/model/rules/restart-advice';
 import { type EvidenceLine, evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -15,8 +6,18 @@ import { containerStatusOf, processFactsOf } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
 import { boundAddresses, settingLine, settingValueOf } from '../../links/ends';
+import {
+  CRASH_MESSAGE,
+  DAMAGED_AOF_MESSAGE,
+  FATAL_MESSAGES,
+  findKnownMessage,
+  type KnownMessage,
+  UNRESOLVED_NAME_MESSAGE,
+} from '../../logs/known-messages';
+import { adviseRestart } from '../../restart-advice';
 import { defineRule, type MatchDraft, type NodeMatchDraft, onEachNode, quoteFirstFew } from '../define-rule';
 import { adviseRunning, logCommand } from '../next-step';
+import { isNotListening, isRestarting } from '../restarting';
 import { repairAofInPodRemedy } from '../servers/damaged-aof';
 
 type ExitCause = Omit<KnownMessage, 'pattern'>;
@@ -119,17 +120,6 @@ function matchExit(
     explains: symptomsOfAbsence(nodes, snapshot),
   };
 }
-
-/** Whether a container waits for its next restart, or has been up for less than 30 s after several. */
-export const isRestarting = (node: NodeSnapshot): boolean =>
-  containerStatusOf(node)?.state === 'restarting' ||
-  ((processFactsOf(node)?.restartCount ?? 0) >= 3 &&
-    ('server' in node.answer
-      ? (node.answer.server.uptimeSeconds ?? Infinity) < 30
-      : isNotListening(node.answer)));
-
-const isNotListening = (answer: NodeSnapshot['answer']): boolean =>
-  answer.kind === 'unreachable' && (answer.reason === 'refused' || answer.reason === 'route');
 
 export const containerRestarting = defineRule({
   id: 'restarting',

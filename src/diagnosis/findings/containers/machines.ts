@@ -9,10 +9,11 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { topologyStructure, votingMasters } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { unseenMachinesOf, vitalMachines } from '../../../topologies/create/placement';
+import { vitalMachines } from '../../../topologies/create/placement';
+import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
+import { shardsIn } from '../../roles';
 import { WHY_MAJORITY_MATTERS } from '../cluster/cluster-membership';
 import { defineRule, type MatchDraft } from '../define-rule';
-import { shardsIn } from '../roles';
 
 export const machineUnresponsive = defineRule({
   id: 'machine-away',

@@ -2,8 +2,8 @@ import {
   describePartition,
   describePartitionImpact,
   hurtsClients,
-  observedPartitionOf,
-} from '../../../core/model/health/sides';
+} from '../../../core/model/health/describe-split';
+import { observedPartitionOf } from '../../../core/model/health/sides';
 import { joinNames } from '../../../core/model/node-names';
 import { idsOf, observationLine } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';

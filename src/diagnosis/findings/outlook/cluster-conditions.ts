@@ -6,8 +6,8 @@ import { isMajority } from '../../../core/model/sizes';
 import type { ClusterPeer, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { findNodeAt } from '../../../core/model/topology';
-import { clusterMembersIn } from '../cluster/cluster-views';
-import { replicasIn, shardsIn } from '../roles';
+import { clusterMembersIn } from '../../cluster-views';
+import { replicasIn, shardsIn } from '../../roles';
 import {
   type ConditionDefinition,
   type ConditionObjection,

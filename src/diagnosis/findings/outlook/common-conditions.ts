@@ -1,11 +1,13 @@
 import { joinFirstNames } from '../../../core/model/node-names';
-import type { FailoverCondition, Finding } from '../../../core/model/rules/rule';
+import type { FailoverCondition } from '../../../core/model/rules/examination';
+import type { Finding } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, findNodeAt, observedRole } from '../../../core/model/topology';
+import { possibleReplicationLinks } from '../possible-links';
 import { mastersWithoutSurvivor } from '../replication/master-loss';
-import { possibleReplicationLinks, replicasThatWouldRejectWrites } from './failover-readiness';
+import { replicasThatWouldRejectWrites } from './failover-readiness';
 
 // The parts that the failover conditions of Sentinel and of Cluster share.
 

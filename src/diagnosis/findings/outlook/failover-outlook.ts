@@ -1,4 +1,4 @@
-import type { FailoverCondition } from '../../../core/model/rules/rule';
+import type { FailoverCondition } from '../../../core/model/rules/examination';
 import { type Text, text } from '../../../core/model/text';
 
 export const describeConditionOutcome = ({ outcome }: FailoverCondition): Text =>

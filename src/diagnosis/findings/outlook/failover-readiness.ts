@@ -7,10 +7,11 @@ import { sourceCan } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { dataNodes, hasChosenNodes } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
+import { clusterMembersIn } from '../../cluster-views';
 import { LINK_INPUTS } from '../../links/ends';
 import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { shardsIn } from '../../roles';
 import { WHY_MAJORITY_MATTERS } from '../cluster/cluster-membership';
-import { clusterMembersIn } from '../cluster/cluster-views';
 import {
   combineMatches,
   defineRule,
@@ -19,24 +20,9 @@ import {
   quoteFirstFew,
   splitByChoice,
 } from '../define-rule';
+import { canBeMaster, possibleReplicationLinks } from '../possible-links';
 import { brokenLinks } from '../replication/replication-links';
-import { shardsIn } from '../roles';
 import { monitoringSentinelsIn } from '../sentinel/sentinel-views';
-
-// Rules for setups that work at present, but would make a failover fail or leave a node behind.
-
-const canBeMaster = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.priority !== 0);
-
-/** Each data node with every other node of its shard that it may have to replicate. */
-export const possibleReplicationLinks = (
-  snapshot: TopologySnapshot,
-): { replica: NodeSnapshot; master: NodeSnapshot }[] =>
-  shardsIn(snapshot).flatMap(({ nodes }) =>
-    nodes
-      .filter(canBeMaster)
-      .flatMap((master) => nodes.filter((n) => n !== master).map((replica) => ({ replica, master }))),
-  );
 
 export const failoverLogin = defineRule({
   id: 'failover-login',

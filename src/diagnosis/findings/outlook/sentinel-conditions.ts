@@ -6,7 +6,7 @@ import { isMajority } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, findNodeAt, observedRole, sentinelNodes } from '../../../core/model/topology';
-import { replicasIn } from '../roles';
+import { replicasIn } from '../../roles';
 import {
   knownSentinelCount,
   type MonitoringSentinel,

@@ -10,9 +10,9 @@ import { render, type Text, text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
 import { groupBy } from '../../../core/model/util/collections';
 import { kubectlDescribeLine, kubectlLogsLine } from '../../kubernetes/kubectl-lines';
-import { isRestarting } from '../containers/exits';
 import { defineRule, type MatchDraft, quoteFirstFew, type SymptomList } from '../define-rule';
 import { adviseRunning } from '../next-step';
+import { isRestarting } from '../restarting';
 import { type PodNode, podNames, podNodesOf } from './services';
 
 export const podNotRunning = defineRule({

@@ -4,11 +4,11 @@ import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
-import { findFailingOverSentinel } from '../../../topologies/failover/plan-failover';
+import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
 import { kubectlLabelLine, kubectlPatchServiceLine } from '../../kubernetes/kubectl-lines';
 import { isSelectedByService, POD_NAME_LABEL } from '../../kubernetes/services';
+import { soleMasterOf } from '../../roles';
 import { defineRule, type MatchDraft, type MatchRemedy } from '../define-rule';
-import { soleMasterOf } from '../replication/replication-links';
 
 const nodesSelectedBy = (serviceName: string, nodes: readonly PodNode[]): PodNode[] =>
   nodes.filter(({ pod }) => pod.services.some((one) => one.name === serviceName && isSelectedByService(one)));

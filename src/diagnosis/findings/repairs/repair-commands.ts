@@ -7,13 +7,13 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { joinTexts, type Text, type TextArg, text } from '../../../core/model/text';
 import { mastersOf, nodeAddressOf, observedRole } from '../../../core/model/topology';
 import { type UserAction, userAction } from '../../../core/model/user-actions';
-import { REWRITE_COMMAND } from '../../../topologies/failover/failover-plan';
+import { REWRITE_COMMAND } from '../../../topologies/nodes/commands';
 import { describeUndoRisk, fetchPasswordLine, podClientLine } from '../../kubernetes/kubectl-lines';
-import { cliProgramOf, LOGIN_PROMPT_LINE, passwordPromptLine } from '../../repair/plans/by-hand';
-import { planRepair } from '../../repair/plans/plan-repair';
-import type { RepairPlan } from '../../repair/plans/repair-plan';
-import { PASSWORD_PLACEHOLDER, type RepairStep } from '../../repair/plans/repair-step';
-import type { KeyCounts } from '../../repair/plans/settle-slots';
+import { cliProgramOf, LOGIN_PROMPT_LINE, passwordPromptLine } from '../../repair-plans/by-hand';
+import { planRepair } from '../../repair-plans/plan-repair';
+import type { RepairPlan } from '../../repair-plans/repair-plan';
+import { PASSWORD_PLACEHOLDER, type RepairStep } from '../../repair-plans/repair-step';
+import type { KeyCounts } from '../../repair-plans/settle-slots';
 import { adviseRunning } from '../next-step';
 
 /** The options with which redis-cli reaches a node from this machine. */

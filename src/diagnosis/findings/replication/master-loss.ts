@@ -5,8 +5,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import { isNodeHostname } from '../../links/ends';
+import { replicasIn, shardsIn } from '../../roles';
 import { defineRule } from '../define-rule';
-import { replicasIn, shardsIn } from '../roles';
 import { knownSentinelCount, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
 // Rules about the nodes that are needed to replace a master, but stop with its container.

@@ -24,15 +24,16 @@ import {
 } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
-import { findFailingOverSentinel } from '../../../topologies/failover/plan-failover';
+import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
 import { boundAddresses, LINK_INPUTS } from '../../links/ends';
 import { isInProtectedMode } from '../../links/handshake';
-import { reachableMasterRef } from '../../repair/plans/repair-plan';
-import { defineRule, type MatchDraft, quoteFirstFew, withholdIfMasterUnseen } from '../define-rule';
-import { mastersIn, replicasIn } from '../roles';
+import { reachableMasterRef } from '../../repair-plans/repair-plan';
+import { mastersIn, replicasIn, soleMasterOf } from '../../roles';
+import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
+import { withholdIfMasterUnseen } from '../out-of-sight';
 import { masterLine, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 import { adviseOnStalledFailover, failoverEvidence } from '../sentinel/stalled-failover';
-import { brokenLinks, isInRing, soleMasterOf } from './replication-links';
+import { brokenLinks, isInRing } from './replication-links';
 
 /**
  * The address at which other machines can reach a node that needs no login; undefined if there is none, or it is

@@ -4,7 +4,6 @@ import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { seesAllDataNodesDown } from '../../../core/model/answers/peer-reports';
 import { joinFirstNames } from '../../../core/model/node-names';
 import { classifyAddress } from '../../../core/model/rules/address-place';
-import { describeNetworks, mostCommonNetwork, shareNoNetwork } from '../../../core/model/rules/networks';
 import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
@@ -20,14 +19,15 @@ import {
   onlyMaster,
 } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
+import { clusterSizeLine } from '../../cluster-views';
 import { isOwnHost, LINK_INPUTS, type LinkMismatch } from '../../links/ends';
 import { bindMismatch, portMismatch } from '../../links/route';
-import { sortedClusterMembersIn } from '../../repair/plans/cluster';
-import { isNeverCreated } from '../../repair/plans/create-cluster';
-import { clusterSizeLine } from '../cluster/cluster-views';
+import { describeNetworks, mostCommonNetwork, shareNoNetwork } from '../../networks';
+import { sortedClusterMembersIn } from '../../repair-plans/cluster';
+import { isNeverCreated } from '../../repair-plans/create-cluster';
+import { mastersIn, replicasIn, sentinelsIn } from '../../roles';
 import { defineRule, type MatchDraft, onEachOf, quoteFirstFew } from '../define-rule';
 import { shellCommandFor } from '../next-step';
-import { mastersIn, replicasIn, sentinelsIn } from '../roles';
 import {
   idsOfSentinels,
   knownSentinelCount,

@@ -1,15 +1,15 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { joinFirstNames } from '../../../core/model/node-names';
 import { classifyAddress } from '../../../core/model/rules/address-place';
-import { networksOf } from '../../../core/model/rules/networks';
-import { adviseRestart, withRecreationWarning } from '../../../core/model/rules/restart-advice';
 import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isNodeAt, masterOf, observedRole } from '../../../core/model/topology';
 import { announcementOf, isOwnHost, settingLine, settingValueOf } from '../../links/ends';
+import { networksOf } from '../../networks';
+import { adviseRestart, withRecreationWarning } from '../../restart-advice';
+import { type ReplicaNode, replicasIn, sentinelsIn } from '../../roles';
 import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
-import { type ReplicaNode, replicasIn, sentinelsIn } from '../roles';
 
 /**
  * A connection through a published port seems to come from the network's gateway. There, the port that a replica tells its

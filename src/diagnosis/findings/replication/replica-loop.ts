@@ -3,9 +3,9 @@ import { formatCount } from '../../../core/model/format';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, keyCountOf, observedRole } from '../../../core/model/topology';
-import { findFailingOverSentinel } from '../../../topologies/failover/plan-failover';
-import { manualAdviceOf, manualCommandsOf, promotionSteps } from '../../repair/plans/by-hand';
-import { type ManualStep, reachableMasterRef } from '../../repair/plans/repair-plan';
+import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
+import { manualAdviceOf, manualCommandsOf, promotionSteps } from '../../repair-plans/by-hand';
+import { type ManualStep, reachableMasterRef } from '../../repair-plans/repair-plan';
 import type { MatchRemedy } from '../define-rule';
 import { monitoringSentinelsIn } from '../sentinel/sentinel-views';
 

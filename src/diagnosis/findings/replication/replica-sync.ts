@@ -1,4 +1,3 @@
-import { findBufferOverflows } from '../../../core/logs/log-causes';
 import { formatBytes } from '../../../core/model/format';
 import { sustainedLagBytes } from '../../../core/model/health/replica-progress';
 import type { ServerLogEntry } from '../../../core/model/observed/evidence';
@@ -7,9 +6,10 @@ import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
+import { findBufferOverflows } from '../../logs/log-causes';
+import { mastersIn, replicasIn } from '../../roles';
 import { defineRule, onEachOf } from '../define-rule';
 import { adviseNextStep, adviseRunning, logCommand, shellCommandFor } from '../next-step';
-import { mastersIn, replicasIn } from '../roles';
 
 export const replicaBehind = defineRule({
   id: 'replica-behind',

@@ -1,9 +1,6 @@
-import { findKnownMessage, type KnownMessage, SYNC_MESSAGES } from '../../../core/logs/known-messages';
-import { findUnresolvedNames, latestEntries } from '../../../core/logs/log-causes';
 import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { fullSyncState } from '../../../core/model/health/replica-progress';
 import { mayNodeRunOutsideEngine } from '../../../core/model/rules/address-place';
-import { mostCommonNetwork, shareNoNetwork } from '../../../core/model/rules/networks';
 import {
   type EvidenceLine,
   evidenceLine,
@@ -13,7 +10,6 @@ import {
   observationLine,
 } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
-import { recentRefusalLines } from '../../../core/model/rules/server-records';
 import {
   replicasOfMasters,
   SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER,
@@ -21,15 +17,7 @@ import {
 } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import {
-  dataNodes,
-  findNodeAt,
-  keyCountOf,
-  masterOf,
-  mastersOf,
-  observedRole,
-} from '../../../core/model/topology';
-import { onlyItem } from '../../../core/model/util/collections';
+import { dataNodes, findNodeAt, keyCountOf, masterOf, observedRole } from '../../../core/model/topology';
 import { mayLookupPredatePod, whyNameIsNotInDns, whyUnresolved } from '../../kubernetes/pod-names';
 import { checkLink, isServerUp } from '../../links/check-link';
 import {
@@ -41,8 +29,12 @@ import {
   type NodeLink,
 } from '../../links/ends';
 import { joinRemedy } from '../../links/route';
+import { findKnownMessage, type KnownMessage, SYNC_MESSAGES } from '../../logs/known-messages';
+import { findUnresolvedNames, latestEntries } from '../../logs/log-causes';
+import { mostCommonNetwork, shareNoNetwork } from '../../networks';
+import { type ReplicaNode, replicasIn, soleMasterOf } from '../../roles';
+import { recentRefusalLines } from '../../server-records';
 import {
-  adviseCheckingMachine,
   type ConditionalList,
   defineRule,
   type MatchDraft,
@@ -52,7 +44,7 @@ import {
   type SymptomList,
 } from '../define-rule';
 import { adviseOnUnexplainedLink, shellCommandFor } from '../next-step';
-import { type ReplicaNode, replicasIn } from '../roles';
+import { adviseCheckingMachine } from '../out-of-sight';
 import { breakLoopRemedy } from './replica-loop';
 
 /** The rule that reports a broken link. */
@@ -207,12 +199,6 @@ function linkEvidence({
     rejectsReads && evidenceLine(node, 'replica-serve-stale-data no'),
     rejectsReads && observationLine(node, 'reads fail with MASTERDOWN'),
   ];
-}
-
-/** The only node that answers as master; undefined if there is none or several. */
-export function soleMasterOf(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  if (snapshot.nodes.some((node) => isMasterReportedByPeer(node, snapshot))) return undefined;
-  return onlyItem(mastersOf(snapshot));
 }
 
 interface LinkRuleDefinition extends Pick<RuleDefinition, 'needs' | 'summary' | 'repairs' | 'settleMs'> {

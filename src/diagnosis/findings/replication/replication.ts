@@ -1,7 +1,6 @@
 import { formatBytes } from '../../../core/model/format';
 import { joinFirstNames, joinNames } from '../../../core/model/node-names';
 import { isConfiguredAtStart } from '../../../core/model/rules/owners-choice';
-import { withRecreationWarning } from '../../../core/model/rules/restart-advice';
 import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, ServerFacts } from '../../../core/model/snapshot';
 import { processFactsOf } from '../../../core/model/sources';
@@ -9,6 +8,8 @@ import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
 import { LINK_INPUTS } from '../../links/ends';
+import { withRecreationWarning } from '../../restart-advice';
+import { mastersIn, type ReplicaNode, replicasIn, soleMasterOf } from '../../roles';
 import {
   combineMatches,
   defineRule,
@@ -17,8 +18,7 @@ import {
   quoteFirstFew,
   splitByChoice,
 } from '../define-rule';
-import { mastersIn, type ReplicaNode, replicasIn } from '../roles';
-import { brokenLinks, soleMasterOf } from './replication-links';
+import { brokenLinks } from './replication-links';
 
 export const chainedReplica = defineRule({
   id: 'chained-replica',

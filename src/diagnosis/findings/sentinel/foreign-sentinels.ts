@@ -7,8 +7,8 @@ import { text } from '../../../core/model/text';
 import { sentinelViewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
+import { mastersIn } from '../../roles';
 import { defineRule } from '../define-rule';
-import { mastersIn } from '../roles';
 import {
   idsOfSentinels,
   type MonitoringSentinel,

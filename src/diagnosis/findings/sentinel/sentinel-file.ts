@@ -1,11 +1,11 @@
-import { DISK_MESSAGES, findKnownMessage } from '../../../core/logs/known-messages';
-import { findConfigSaveErrorLine } from '../../../core/logs/log-causes';
 import { mountBlockingRewrite } from '../../../core/model/config/data-files';
 import { joinNames } from '../../../core/model/node-names';
 import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import { symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
+import { DISK_MESSAGES, findKnownMessage } from '../../logs/known-messages';
+import { findConfigSaveErrorLine } from '../../logs/log-causes';
 import { defineRule, type MatchDraft } from '../define-rule';
 
 /** A sentinel whose configuration file is itself a mount. Sentinels save by replacing the file, which then fails. */

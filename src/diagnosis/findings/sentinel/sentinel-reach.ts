@@ -1,10 +1,7 @@
-import { UNRESOLVED_NAME_MESSAGE } from '../../../core/logs/known-messages';
-import { findUnresolvedNames } from '../../../core/logs/log-causes';
 import { hasDownFlag } from '../../../core/model/answers/peer-reports';
 import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { joinFirstNames } from '../../../core/model/node-names';
 import { classifyAddress } from '../../../core/model/rules/address-place';
-import { shareNoNetwork } from '../../../core/model/rules/networks';
 import {
   bringBackRemedy,
   evidenceLine,
@@ -36,9 +33,12 @@ import {
   unreachedNodes,
 } from '../../links/check-link';
 import { announcementOf, isNodeHostname, LINK_INPUTS, type NodeLink } from '../../links/ends';
+import { UNRESOLVED_NAME_MESSAGE } from '../../logs/known-messages';
+import { findUnresolvedNames } from '../../logs/log-causes';
+import { shareNoNetwork } from '../../networks';
+import { soleMasterOf } from '../../roles';
 import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
 import { adviseOnUnexplainedLink } from '../next-step';
-import { soleMasterOf } from '../replication/replication-links';
 import { idsOfSentinels, type MonitoringSentinel, masterLine, monitoringSentinelsIn } from './sentinel-views';
 import { matchRunningButUnreached, type SentinelPeerList } from './silent-peers';
 

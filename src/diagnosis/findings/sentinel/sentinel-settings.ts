@@ -12,9 +12,9 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
 import type { LinkMismatch } from '../../links/ends';
 import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { replicasIn, sentinelsIn } from '../../roles';
 import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
 import { shellCommandFor } from '../next-step';
-import { replicasIn, sentinelsIn } from '../roles';
 import {
   idsOfSentinels,
   knownSentinelCount,

@@ -16,9 +16,9 @@ import { groupBy } from '../../../core/model/util/collections';
 import { isBeforePromotion, sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
 import { LINK_INPUTS, type NodeLink } from '../../links/ends';
+import { mastersIn, replicasIn, type SentinelNode, sentinelsIn } from '../../roles';
 import { defineRule, type MatchDraft, onEachNode, onEachOf } from '../define-rule';
 import { adviseOnUnexplainedLink } from '../next-step';
-import { mastersIn, replicasIn, type SentinelNode, sentinelsIn } from '../roles';
 
 /** A responding sentinel that monitors a master. */
 export interface MonitoringSentinel extends SentinelNode {

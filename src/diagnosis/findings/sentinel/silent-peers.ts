@@ -20,7 +20,7 @@ import type {
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { isNodeAt, sentinelNodes } from '../../../core/model/topology';
-import { lacksDockerContext, mayBeOwnNode } from '../../../topologies/create/placement';
+import { lacksDockerContext, mayBeOwnNode } from '../../../topologies/create/unseen-machines';
 import { sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
 import type { UnreachedNode } from '../../links/check-link';
 import { combineMatches, defineRule, type MatchDraft } from '../define-rule';

@@ -1,10 +1,10 @@
 import { formatDuration } from '../../../core/model/format';
 import { detectionTimeMs } from '../../../core/model/health/outage';
 import { type EvidenceLine, evidenceLine } from '../../../core/model/rules/rule';
-import { recentRefusalLines } from '../../../core/model/rules/server-records';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
+import { recentRefusalLines } from '../../server-records';
 import { adviseNextStep, adviseRunning, logCommand, shellCommandFor } from '../next-step';
 import { type MonitoringSentinel, masterFlagsLine, monitoringSentinelsIn } from './sentinel-views';
 

@@ -4,15 +4,15 @@ import {
   SENTINEL_COMMANDS,
   SENTINEL_PEER_COMMANDS,
 } from '../../../core/model/observed/evidence';
-import { adviseRestart } from '../../../core/model/rules/restart-advice';
 import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
-import { aclRefusalLine, recentAclRefusals } from '../../../core/model/rules/server-records';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
+import { adviseRestart } from '../../restart-advice';
+import { aclRefusalLine, recentAclRefusals } from '../../server-records';
 import { defineRule, type MatchDraft, onNodesWhere, quoteFirstFew } from '../define-rule';
-import { possibleReplicationLinks } from '../outlook/failover-readiness';
+import { possibleReplicationLinks } from '../possible-links';
 import { type MonitoringSentinel, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
 /** A command that a node does not accept from a replica or sentinel. */

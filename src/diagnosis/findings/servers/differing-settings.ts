@@ -5,8 +5,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import { sentinelViewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
+import { shardsIn } from '../../roles';
 import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
-import { shardsIn } from '../roles';
 import { monitoredMastersOf } from '../sentinel/sentinel-views';
 
 /** A setting that should be the same on several nodes. */

@@ -14,12 +14,12 @@ import type { GroupingDoubt, NodeSnapshot, TopologySnapshot } from '../../../cor
 import { sourceCan } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { adviseOnMembership } from '../../repair/plans/fragment-guard';
-import { clusterSizeLine } from '../cluster/cluster-views';
-import { isRestarting } from '../containers/exits';
+import { clusterSizeLine } from '../../cluster-views';
+import { adviseOnMembership } from '../../repair-plans/fragment-guard';
+import { mastersIn } from '../../roles';
 import { defineRule, type MatchDraft, onEachNode } from '../define-rule';
 import { adviseRunning, logCommand } from '../next-step';
-import { mastersIn } from '../roles';
+import { isRestarting } from '../restarting';
 import { masterLine } from '../sentinel/sentinel-views';
 import { hasRenamedSentinel } from './blocked-commands';
 

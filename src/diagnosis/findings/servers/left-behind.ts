@@ -9,8 +9,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { shardFor } from '../../../topologies/failover/plan-failover';
-import { canRestoreOldContainer, heldNodes } from '../../repair/plans/left-behind';
+import { shardFor } from '../../../topologies/nodes/shard-roles';
+import { canRestoreOldContainer, heldNodes } from '../../repair-plans/left-behind';
 import { defineRule, type NodeMatchDraft, onEachNode } from '../define-rule';
 
 export const unfinishedCreation = defineRule({

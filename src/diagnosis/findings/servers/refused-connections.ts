@@ -1,8 +1,6 @@
 import { isBoundLocally, isLoopback } from '../../../core/model/addresses/addresses';
 import { clientRefusalReason } from '../../../core/model/answers/refusals';
 import { joinFirstNames } from '../../../core/model/node-names';
-import { networksOf } from '../../../core/model/rules/networks';
-import { adviseRestart } from '../../../core/model/rules/restart-advice';
 import { type EvidenceLine, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import { replicasOfMasters, symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -10,6 +8,8 @@ import { text } from '../../../core/model/text';
 import { refusesOurPassword } from '../../../core/model/topology';
 import { settingLine, settingValueOf } from '../../links/ends';
 import { isInProtectedMode } from '../../links/handshake';
+import { networksOf } from '../../networks';
+import { adviseRestart } from '../../restart-advice';
 import { combineMatches, defineRule, onEachNode, onNodesWhere, quoteFirstFew } from '../define-rule';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in

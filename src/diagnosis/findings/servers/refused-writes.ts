@@ -1,12 +1,12 @@
-import { DISK_MESSAGES, findKnownMessage } from '../../../core/logs/known-messages';
-import { findSaveErrorLine } from '../../../core/logs/log-causes';
 import { memoryPressure } from '../../../core/model/answers/refusals';
 import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
 import { evidenceLine, observationLine } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
+import { DISK_MESSAGES, findKnownMessage } from '../../logs/known-messages';
+import { findSaveErrorLine } from '../../logs/log-causes';
+import { mastersIn } from '../../roles';
 import { defineRule, onEachNode, onEachOf, quoteFirstFew } from '../define-rule';
-import { mastersIn } from '../roles';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
 // the rules for replication and slots.

@@ -1,7 +1,7 @@
-import { withRecreationWarning } from '../../../core/model/rules/restart-advice';
 import { observationLine } from '../../../core/model/rules/rule';
 import { symptomsOfExit } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
+import { withRecreationWarning } from '../../restart-advice';
 import { defineRule, onEachNode } from '../define-rule';
 
 export const unreadConfigRule = defineRule({

@@ -7,15 +7,15 @@ import { cancelableDelay } from '../../../core/wait';
 import { DEFAULT_HOLD_DURATION_MS } from '../../faults/fault-options';
 import { stackTitleOf } from '../../programs/advice/catalog';
 import type { ProgramEvidence } from '../../programs/evidence';
-import { CLIENT_LINGER_DURATION_MS } from '../../programs/forwarded/dropped-writes';
 import type { ProgramPosition } from '../../programs/forwarded/program-positions';
 import { excuseHandedOverWork } from '../../programs/handovers';
 import { hasUnrecoveredWork, hasWorkDue, judgeProgram } from '../../programs/judge';
 import { mayBeSameProgram, programKey } from '../../programs/program-identity';
 import { compareImpactsWorstFirst, programName, wasObserved } from '../../programs/program-impact';
 import { BASELINE_DURATION_MS, MAX_OVERDUE_DURATION_MS } from '../../programs/work/arrival-times';
+import { CLIENT_LINGER_DURATION_MS } from '../../programs/work/dropped-writes';
 import { DRILL_CLEANUP_DURATION_MS, type DrillDeadline, latestFaultEnd, steadyWaitEnd } from '../deadline';
-import { PRE_FAULT_DURATION_MS } from '../drill-result';
+import { PRE_FAULT_DURATION_MS } from '../drill-phases';
 import type { DrillPlan } from '../plan-drill';
 
 /** The recovery itself may close connections, so programs get this long afterwards even without a hold. */

@@ -5,7 +5,7 @@ import type { RequestReport, RequestSummary } from '../../../core/model/observed
 import type { OperationContext } from '../../../core/model/operation-context';
 import { text } from '../../../core/model/text';
 import { poll, waitWhile } from '../../../core/wait';
-import { REQUEST_LATENCY_TOLERANCE_MS } from './program-figures';
+import { REQUEST_LATENCY_TOLERANCE_MS } from './program-run';
 
 const POLL_INTERVAL_MS = 250;
 

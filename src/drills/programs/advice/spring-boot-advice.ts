@@ -2,13 +2,13 @@
 
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { text } from '../../../core/model/text';
+import { LETTUCE } from '../../../topologies/connection-code/libraries/java-libraries';
 import {
-  LETTUCE,
   SPRING_WATCHDOG,
   springMasterWatchdogBean,
   springProperties,
   springWatchdogBean,
-} from '../../../topologies/connection-code/libraries/java-libraries';
+} from '../../../topologies/connection-code/libraries/spring-boot-settings';
 import type { Framework, FrameworkSetting } from './framework';
 import { tracksMaster } from './waiting-advice';
 

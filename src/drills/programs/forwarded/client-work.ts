@@ -1,7 +1,7 @@
 import type { ClientWork } from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { ForwardedCommand } from '../exchange';
-import { commandPattern } from './pattern-trackers';
+import type { ForwardedCommand } from '../../forwarder/exchange';
+import { commandPattern } from '../work/pattern-trackers';
 
 /** The most client libraries that are told apart in one program. */
 const MAX_LIBRARIES = 10;

@@ -7,12 +7,12 @@ import {
   type ForwardedReply,
   LATE_REPLY_TOLERANCE_MS,
   type NewConnection,
-} from '../exchange';
+} from '../../forwarder/exchange';
+import { CLIENT_LINGER_DURATION_MS } from '../work/dropped-writes';
+import { isServerStateError } from '../work/reply-record';
 import { SUBSCRIBE_KIND } from '../work/work-kinds';
-import { CLIENT_LINGER_DURATION_MS } from './dropped-writes';
 import { ConnectionLosses } from './forwarded-losses';
 import { connectionLibraryOf, type ProgramWorkload, TrafficConnection } from './program-traffic';
-import { isServerStateError } from './reply-record';
 import type { TrafficLog } from './traffic-log';
 
 /** A client that closes a connection sooner than this has not run into a timeout. */

@@ -1,6 +1,8 @@
 import type { ClientBehavior, ProgramImpact } from '../../../core/model/observed/program-impact';
+import { LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
 import type { NewWorkError, ProgramEvidence, ProgramState, WorkEvidence } from '../evidence';
-import { LATE_REPLY_TOLERANCE_MS } from '../exchange';
+import { commandPattern, type PatternTracker } from '../work/pattern-trackers';
+import { isServerStateError, isTransientError } from '../work/reply-record';
 import type { Workload } from '../work/workload';
 import { AbandonedConnection, LostWriteCounts } from './forwarded-losses';
 import {
@@ -10,9 +12,7 @@ import {
   hasCompanionMoved,
   type TrafficView,
 } from './forwarded-waits';
-import { commandPattern, type PatternTracker } from './pattern-trackers';
 import type { ProgramTraffic } from './program-traffic';
-import { isServerStateError, isTransientError } from './reply-record';
 import type { TrafficLog } from './traffic-log';
 
 /**

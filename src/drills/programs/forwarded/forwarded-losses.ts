@@ -1,9 +1,9 @@
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
+import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 import type { WaitingCommand } from '../evidence';
-import type { ForwardedCommand, ForwardedReply } from '../exchange';
-import { CLIENT_LINGER_DURATION_MS } from './dropped-writes';
-import { commandPattern } from './pattern-trackers';
+import { CLIENT_LINGER_DURATION_MS } from '../work/dropped-writes';
+import { commandPattern } from '../work/pattern-trackers';
 
 /** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. */
 const CLIENT_REPLY_TIMEOUT_MS = 200;

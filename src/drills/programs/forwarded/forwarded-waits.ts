@@ -1,8 +1,8 @@
+import { type ForwardedCommand, LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
 import type { WaitingCommand, WorkEvidence } from '../evidence';
-import { type ForwardedCommand, LATE_REPLY_TOLERANCE_MS } from '../exchange';
+import { commandPattern, type PatternTracker } from '../work/pattern-trackers';
 import { SUBSCRIBE_KIND } from '../work/work-kinds';
 import type { Workload } from '../work/workload';
-import { commandPattern, type PatternTracker } from './pattern-trackers';
 import { connectionLibraryOf, type ProgramTraffic, type TrafficConnection } from './program-traffic';
 import type { TrafficLog } from './traffic-log';
 

@@ -5,66 +5,15 @@ import type {
 } from '../../../core/model/observed/program-impact';
 import { keyPrefixPatternOf } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
+import type { ForwardedCommand, NewConnection } from '../../forwarder/exchange';
 import type { ProgramState } from '../evidence';
-import type { ForwardedCommand, NewConnection } from '../exchange';
 import { programIdentityOf, programKey } from '../program-identity';
-import { overdueAfterMs } from '../work/arrival-times';
+import { type PatternTracker, PatternTrackers } from '../work/pattern-trackers';
 import type { Workload } from '../work/workload';
 import { ClientWorkTracker } from './client-work';
 import type { AbandonedConnection, ConnectionLosses } from './forwarded-losses';
-import { type PatternTracker, PatternTrackers } from './pattern-trackers';
+import { ProgramPace } from './program-pace';
 import { SubscribedChannels, type Subscriptions } from './subscribed-channels';
-
-/**
- * Notices when a program that works regularly sends nothing at all. A cluster client may stall for one node, and then
- * holds back the commands for the healthy ones too. Times are in ms since 1970.
- */
-class ProgramPace {
-  /** The longest time since the fault in which the program sent no work for no known reason. */
-  longestPauseMs = 0;
-  /** The most frequent work that was going on when the fault began. Waiting for data has no pace. */
-  #fastestWorkload: Workload | undefined;
-  #activeAt = Number.NEGATIVE_INFINITY;
-  /** Whether any client has failed to reach a node since `#activeAt`. */
-  #hasConnectFailed = false;
-
-  beginFault(at: number, workloads: Iterable<Workload>): void {
-    [this.#fastestWorkload] = [...workloads]
-      .filter(({ isExpected, waitsForData }) => isExpected && !waitsForData)
-      .sort((a, b) => a.usualGapMs - b.usualGapMs);
-    this.#activeAt = at;
-    this.#hasConnectFailed = false;
-    this.longestPauseMs = 0;
-  }
-
-  /** The work that should have come long ago, if the program is silent. */
-  overdueWorkload(now: number): Workload | undefined {
-    const workload = this.#fastestWorkload;
-    return workload && now - this.#activeAt > overdueAfterMs(workload.usualGapMs) ? workload : undefined;
-  }
-
-  /** A client has failed to reach a node. It may be this program's. */
-  noteConnectFailure(): void {
-    this.#hasConnectFailed = true;
-  }
-
-  /**
-   * A silence is an interruption if a client failed to connect meanwhile. Otherwise, the program may just have been
-   * idle.
-   */
-  countSilence(now: number): void {
-    const workload = this.overdueWorkload(now);
-    if (!workload) return;
-    if (this.#hasConnectFailed) workload.noteDisconnect();
-    else this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#activeAt - workload.usualGapMs);
-  }
-
-  /** Notes that the program has sent a command, or got a reply. */
-  noteActivity(at: number): void {
-    this.#activeAt = at;
-    this.#hasConnectFailed = false;
-  }
-}
 
 /** The state of one program, as learned from its commands and their replies. */
 export class ProgramTraffic {

@@ -1,8 +1,8 @@
 import { keyPrefixPatternOf, printableKey } from '../../../core/model/slots/key-names';
-import type { WorkEvidence } from '../evidence';
-import type { ForwardedCommand } from '../exchange';
-import { ArrivalTimes, type Baseline } from '../work/arrival-times';
-import { commandPattern } from './pattern-trackers';
+import type { ForwardedCommand } from '../../forwarder/exchange';
+import type { Baseline, WorkEvidence } from '../evidence';
+import { ArrivalTimes } from '../work/arrival-times';
+import { commandPattern } from '../work/pattern-trackers';
 
 /** A subscription that is younger than this may only be waiting for one reply. */
 const MIN_SUBSCRIPTION_AGE_MS = 2000;

@@ -2,12 +2,12 @@ import type { Fault } from '../../../core/model/observed/drill-report';
 import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/collections';
 import { faultSilences } from '../../faults/faults';
+import type { ForwardedCommand } from '../../forwarder/exchange';
 import { ClientBehaviorTracker } from '../client-options';
-import type { ForwardedCommand } from '../exchange';
 import { LockLog } from '../locks/lock-log';
+import type { PatternTracker } from '../work/pattern-trackers';
 import { SUBSCRIBE_KIND, WorkClassifier } from '../work/work-kinds';
 import { Workload } from '../work/workload';
-import type { PatternTracker } from './pattern-trackers';
 import {
   type ProgramNaming,
   ProgramRoster,

@@ -1,6 +1,6 @@
 // Recognizes a lock by the commands on its key and their replies. A script's effect is unknown, so a script counts as
 // part of a lock only if it alternates with another command.
-import type { ForwardedCommand, ForwardedReply } from '../exchange';
+import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 
 /** The effect of a command on its key. A number stands for a script. */
 export type KeyAction = 'create' | 'replace' | 'delete' | 'deleteIfOwn' | number;

@@ -1,4 +1,4 @@
-import type { ForwardedCommand, ForwardedReply } from '../exchange';
+import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 import {
   findLockCycle,
   isSameStep,

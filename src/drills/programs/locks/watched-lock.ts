@@ -1,8 +1,8 @@
 import type { StuckLock } from '../../../core/model/observed/program-impact';
 import { type ByteString, printableKey } from '../../../core/model/slots/key-names';
 import type { LockEvidence } from '../evidence';
-import { RANDOM_TOKEN_PATTERN } from '../forwarded/pattern-trackers';
 import { overdueAfterMs } from '../work/arrival-times';
+import { RANDOM_TOKEN_PATTERN } from '../work/pattern-trackers';
 import { isDenial, isSameStep, type KeyStep, type LockCycle } from './lock-cycle';
 
 export interface KeyLocation {

@@ -1,6 +1,6 @@
 import { clientAddressOf, type ListedClient, OWN_CLIENT_NAME } from '../../../core/model/parse/client-list';
 import { isScriptCall } from '../../../core/model/parse/monitor';
-import { type CounterDelta, isHousekeepingCommand, type NodeSample } from './node-sample';
+import { type CounterDelta, isHousekeepingCommand, type NodeSample } from '../work/node-sample';
 
 /** An error that a program gets, although its other commands may work. */
 export interface AttributedError {

@@ -4,13 +4,13 @@ import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags
 import { isScriptCall } from '../../../core/model/parse/monitor';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
-import { isClientActive, isConsumerClient } from '../forwarded/connection-work';
 import { MIN_REGULAR_BURSTS, needsLongerBaseline } from '../work/arrival-times';
 import { CommandTracker } from '../work/command-tracker';
+import { isClientActive, isConsumerClient } from '../work/connection-work';
+import type { CounterDelta, NodeSample } from '../work/node-sample';
 import { isScriptCommand, isWorkCommand } from '../work/work-kinds';
 import { NON_PROGRAM_COMMANDS } from './blame-refusals';
 import { type ConnectionLevelLookup, MonitorTrackers } from './monitor-trackers';
-import type { CounterDelta, NodeSample } from './node-sample';
 
 /** The commands that servers, sentinels and our own monitoring send, beside those that set up connections. */
 const SERVER_COMMANDS_PATTERN =

@@ -2,10 +2,10 @@ import { clientAddressOf, type ListedClient } from '../../../core/model/parse/cl
 import { blocksOnlyWithOption, KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
-import { PatternTrackers } from '../forwarded/pattern-trackers';
+import type { ExecutedCommand, NodeSample } from '../work/node-sample';
+import { PatternTrackers } from '../work/pattern-trackers';
 import { isScriptCommand, isWorkCommand } from '../work/work-kinds';
 import { Workload } from '../work/workload';
-import type { ExecutedCommand, NodeSample } from './node-sample';
 
 /** Reads after which a program may fill a cache. */
 const LOOKUP_COMMAND_PATTERN = /get|exists/;

@@ -1,23 +1,23 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
 import { isProgramClient, type ListedClient } from '../../../core/model/parse/client-list';
 import { getOrCreate } from '../../../core/model/util/collections';
+import { programIdentityOf, programKey } from '../program-identity';
+import { MasterSuccession } from '../succession';
 import {
   findServedParts,
   type IndexedSample,
   isClientActive,
   isConsumerClient,
   usualCommandRate,
-} from '../forwarded/connection-work';
-import { programIdentityOf, programKey } from '../program-identity';
-import { MasterSuccession } from '../succession';
-import { type AttributedError, MAX_ERROR_INTERVAL_MS, RefusalAttributor } from './blame-refusals';
-import { CommandStatsTrackers } from './command-stats-trackers';
+} from '../work/connection-work';
 import {
   type CounterDelta,
   counterDeltaBetween,
   type NodeSample,
   SAMPLE_GAP_TOLERANCE_MS,
-} from './node-sample';
+} from '../work/node-sample';
+import { type AttributedError, MAX_ERROR_INTERVAL_MS, RefusalAttributor } from './blame-refusals';
+import { CommandStatsTrackers } from './command-stats-trackers';
 
 /** A period without interruption in which a node served a part of a program. */
 export interface ServedSpan {

@@ -5,15 +5,15 @@ import type {
 } from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ProgramEvidence, WaitingCommand, WorkEvidence } from '../evidence';
-import { SUBSCRIBER_PART } from '../forwarded/connection-work';
-import { CLIENT_LINGER_DURATION_MS, type DroppedWrites } from '../forwarded/dropped-writes';
 import { judgeProgram } from '../judge';
 import { programKey, programKeyWithoutLibrary } from '../program-identity';
 import { MIN_NOTICEABLE_OUTAGE_MS, wasObserved } from '../program-impact';
+import { SUBSCRIBER_PART } from '../work/connection-work';
+import { CLIENT_LINGER_DURATION_MS, type DroppedWrites } from '../work/dropped-writes';
+import { SAMPLE_GAP_TOLERANCE_MS } from '../work/node-sample';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
 import type { ConnectionLevelLookup } from './monitor-trackers';
-import { SAMPLE_GAP_TOLERANCE_MS } from './node-sample';
 import { type ProgramLog, ProgramRecord, type RefusedSpan, type ServedSpan } from './program-log';
 import {
   countMissingConnections,

@@ -1,7 +1,7 @@
 import type { WorkEvidence } from '../evidence';
-import { SUBSCRIBER_PART } from '../forwarded/connection-work';
 import { overdueAfterMs } from '../work/arrival-times';
-import { SAMPLE_GAP_TOLERANCE_MS } from './node-sample';
+import { SUBSCRIBER_PART } from '../work/connection-work';
+import { SAMPLE_GAP_TOLERANCE_MS } from '../work/node-sample';
 import type { ProgramRecord, RefusedSpan, ServedSpan } from './program-log';
 
 export interface ObservationPeriod {

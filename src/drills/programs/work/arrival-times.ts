@@ -1,3 +1,5 @@
+import type { Baseline } from '../evidence';
+
 /** Commands that follow each other more closely count as one burst of work. */
 export const BURST_DURATION_MS = 200;
 
@@ -26,17 +28,6 @@ const LATENESS_TOLERANCE_MS = 500;
 
 /** Returns the silence after which work is overdue, if it usually comes at least every `gapMs`. */
 export const overdueAfterMs = (gapMs: number): number => 2 * gapMs + 1000;
-
-/** The rate and timing of regular work before a fault, with which it is compared afterwards. */
-export interface Baseline {
-  readonly perSecond: number;
-  /** After a longer silence, the work counts as stopped. */
-  readonly overdueMs: number;
-  /** Work that comes later than this was held up. */
-  readonly lateMs: number;
-  /** Whether the work comes so often or so evenly that its gaps measure an interruption. */
-  readonly isSteady: boolean;
-}
 
 interface Burst {
   readonly at: number;

@@ -1,7 +1,7 @@
 import type { WorkKind } from '../../../core/model/observed/program-impact';
-import type { WorkEvidence } from '../evidence';
-import { isTransientError, ReplyStats, type ServedReplyKind } from '../forwarded/reply-record';
-import { ArrivalTimes, type Baseline } from './arrival-times';
+import type { Baseline, WorkEvidence } from '../evidence';
+import { ArrivalTimes } from './arrival-times';
+import { isTransientError, ReplyStats, type ServedReplyKind } from './reply-record';
 
 /** Work is slower than before below these shares of its rate. The rate alone also depends on how busy the machine is. */
 const SLOWDOWN_THRESHOLDS = { withFewerConnections: 0.65, otherwise: 0.2 };

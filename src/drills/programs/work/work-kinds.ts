@@ -2,8 +2,8 @@ import { blocksOnlyWithOption } from '../../../core/model/parse/command-flags';
 import type { SlotRange } from '../../../core/model/slot-ranges';
 import { slotOf } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { ForwardedCommand } from '../exchange';
-import { isHousekeepingCommand } from '../sampled/node-sample';
+import type { ForwardedCommand } from '../../forwarder/exchange';
+import { isHousekeepingCommand } from './node-sample';
 
 /** Commands that only accompany work. */
 const AUXILIARY_COMMAND_PATTERN =

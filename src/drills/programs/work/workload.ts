@@ -1,5 +1,5 @@
 import type { WorkKind } from '../../../core/model/observed/program-impact';
-import type { ForwardedCommand } from '../exchange';
+import type { ForwardedCommand } from '../../forwarder/exchange';
 import { ArrivalTimes } from './arrival-times';
 import { SUBSCRIBE_KIND } from './work-kinds';
 

@@ -15,7 +15,6 @@ import {
   type ReplyExpectation,
 } from '../../../core/model/exercise-plan';
 import { BUILT_IN_STEPS } from '../../../core/model/exercise-steps';
-import { decodeUtf8 } from '../../../core/model/parse/typed-command';
 import type { Spec } from '../../../core/model/spec';
 import { nameList, type Text, text } from '../../../core/model/text';
 import { closestWord } from '../../../core/model/util/closest-word';
@@ -27,6 +26,7 @@ import {
   withSuggestion,
 } from '../../../topologies/topology-file/topology-fields';
 import { splitCommandLine } from '../../console/command-line';
+import { decodeUtf8 } from '../../console/typed-command';
 import { WIRING_PLANS } from '../plan-of';
 import { whyCommandNotAllowed, whyNotSettable } from '../runner/allowed-commands';
 import { expectsSomething } from '../runner/commands';

@@ -5,7 +5,7 @@ import {
   stopContainer,
   unpauseContainer,
 } from '../../../core/docker/containers/containers';
-import { startServerContainer } from '../../../core/docker/containers/start-server';
+import { startServerContainer } from '../../../core/docker/servers/start-server';
 import { ownSlots } from '../../../core/model/cluster-facts';
 import type { EXERCISE_NODE_ACTIONS, ExerciseAction, ExerciseCheck } from '../../../core/model/exercise-plan';
 import type { RecordedReply } from '../../../core/model/exercise-progress';
@@ -20,19 +20,14 @@ import { requireContainer, votingMasters } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { poll } from '../../../core/wait';
-import { failWith } from '../../../topologies/nodes/node-handle';
+import { failWith } from '../../../topologies/nodes/server-errors';
 import { settleAll } from '../../../topologies/nodes/wait';
 import { cutOffNodes, removePartition } from '../../../topologies/partition/cut';
 import { planPartition } from '../../../topologies/partition/plan-partition';
 import { confirmKilled, confirmStarted, confirmStopped } from '../../../topologies/verify/node-states';
 import { type CheckResult, runExerciseChecks } from './checks';
-import {
-  compareReply,
-  ExerciseConnections,
-  excerptOfReply,
-  expectsSomething,
-  sendPlanLine,
-} from './commands';
+import { ExerciseConnections, excerptOfReply } from './clients';
+import { compareReply, expectsSomething, sendPlanLine } from './commands';
 import { requirePlanNodes } from './plan-nodes';
 
 /** Enough for a failover after a split vote, on a busy machine. */

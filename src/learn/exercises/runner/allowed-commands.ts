@@ -4,12 +4,12 @@
  * sentinels dial the addresses that they hear on a channel.
  */
 
-import { isCommand } from '../../../core/model/parse/typed-command';
 import { type Text, text } from '../../../core/model/text';
 import { closestWord } from '../../../core/model/util/closest-word';
 import { withSuggestion } from '../../../topologies/topology-file/topology-fields';
 import { hostArgIndex } from '../../console/addresses';
 import { subcommandNames } from '../../console/command-line';
+import { isCommand } from '../../console/typed-command';
 
 const splitNames = (list: string): string[] => list.split(/\s+/);
 

@@ -9,7 +9,8 @@ import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
 import { timeLimits } from '../../../core/time-limits';
 import { exerciseTextOf } from '../plan-of';
-import { compareReply, ExerciseConnections, excerptOfReply, sendPlanLine } from './commands';
+import { ExerciseConnections, excerptOfReply } from './clients';
+import { compareReply, sendPlanLine } from './commands';
 import { requirePlanNodes } from './plan-nodes';
 
 export interface CheckResult {

@@ -17,12 +17,12 @@ import { type Text, text } from '../../../core/model/text';
 import { writeExerciseNote } from '../../../core/monitor/listing/exercise-records';
 import { poll } from '../../../core/wait';
 import { runOperation } from '../../../topologies/run-operation';
-import { collectExerciseEvidence } from '../exercise-evidence';
+import { transcriptOf } from '../../console/transcript';
 import { performExerciseStep } from '../perform-step';
 import { awaitedPhaseOf, exercisePlanOf, exerciseTextOf } from '../plan-of';
-import { transcriptOf } from '../transcript';
 import { EXERCISE_CHECK_TIMEOUT_MS, ExerciseActionRunner } from './actions';
 import { runExerciseChecks } from './checks';
+import { collectExerciseEvidence } from './exercise-evidence';
 
 interface OpenStep {
   readonly topology: TopologySnapshot;

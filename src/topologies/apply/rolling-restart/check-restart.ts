@@ -4,9 +4,9 @@ import { changedDirectives } from '../../../core/model/config/edit';
 import { holdsIn } from '../../../core/model/copies/take-down-record';
 import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
-import { withUntestedVersionAdvice } from '../../../core/model/images/official-images';
-import { isFullCache } from '../../../core/model/memory-limits';
-import { NEVER_ABORTED, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
+import { withUntestedVersionAdvice } from '../../../core/model/images/untested-version';
+import { NEVER_ABORTED, type OperationContext } from '../../../core/model/operation-context';
+import { refuseLoss } from '../../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, requireContainer, topologyStructure, usesTls } from '../../../core/model/topology';
@@ -18,14 +18,18 @@ import {
   removeUnwantedSnapshot,
   waitForSnapshot,
   waitUntilNotSaving,
-} from '../../backup/snapshots/consistent-save';
+} from '../../data-files/consistent-save';
 import { checkFailover } from '../../failover/check-readiness';
-import { REWRITE_COMMAND } from '../../failover/failover-plan';
 import { assertNoOpenSlots, planFailover } from '../../failover/plan-failover';
-import { wrapServerError } from '../../nodes/node-handle';
-import { readInfo, readMemory } from '../../nodes/node-state';
+import { REWRITE_COMMAND } from '../../nodes/commands';
+import { isFullCache } from '../../nodes/memory-limits';
+import { readInfo } from '../../nodes/node-state';
+import { readMemory } from '../../nodes/read-memory';
+import { wrapServerError } from '../../nodes/server-errors';
 import { settleAll } from '../../nodes/wait';
 import { assertImageSupportsTls, ensureImage, readServerVersion } from '../../servers/inspect-image';
+import type { SettingValues } from '../../servers/node-change';
+import { isDataNode, needsImage, type RestartChange } from '../../servers/node-change';
 import {
   configAfterChange,
   findNodesLackingChange,
@@ -44,26 +48,23 @@ import {
   UNTESTED_CHANGE_MESSAGE,
   withTrialServer,
 } from '../../servers/trial-server';
-import type { SettingValues } from '../settings';
 import {
-  liveConfigReader,
   planSettingsTransfers,
   type SettingsTransfer,
   transferRemarks,
   withTransferredSettings,
 } from './carry-settings';
-import { findInterruptedMasters, type Rollout, waitUntilSettled } from './hand-over';
-import { findRevertTarget } from './restart-node';
+import { findInterruptedMasters } from './hand-over';
+import { liveConfigReader } from './live-config';
+import { findRevertTarget } from './predecessor';
 import {
   distinctTexts,
-  isDataNode,
   mastersWithoutReplicas,
-  needsImage,
   nodesToRestart,
-  type RestartChange,
   type RestartCheck,
   stoppedNodes,
 } from './restart-plan';
+import { type Rollout, waitUntilSettled } from './rollout';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on

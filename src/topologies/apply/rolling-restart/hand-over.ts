@@ -3,7 +3,6 @@ import { putFiles, readContainerFile } from '../../../core/docker/files/files';
 import { assertChecks } from '../../../core/model/checks';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { allSentinelViews } from '../../../core/model/health/node-health';
-import { isRunningAndConnected } from '../../../core/model/node-presence';
 import { LockLost } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -18,63 +17,21 @@ import {
   sentinelNodes,
 } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import type { NodeControl, TopologyReader } from '../../../core/monitor/roles';
 import { verifyPingsAnswered } from '../../failover/cluster-failover';
-import { DROP_CLIENTS_COMMAND, nodeRef, UNPAUSE_COMMAND } from '../../failover/failover-plan';
-import { findFailingOverSentinel, planFailover } from '../../failover/plan-failover';
+import { nodeRef } from '../../failover/failover-plan';
+import { planFailover } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
 import { saveConfigurations } from '../../failover/save-roles';
 import { redirectSentinels } from '../../failover/sentinel-failover';
 import { makeMaster, redirectReplica } from '../../failover/switch-roles';
-import { connectFailoverNodes, nodeHandles, type Task, type Work } from '../../nodes/node-handle';
+import { DROP_CLIENTS_COMMAND } from '../../nodes/commands';
+import { connectFailoverNodes, nodeHandles } from '../../nodes/node-handle';
+import { UNPAUSE_COMMAND } from '../../nodes/pause-commands';
+import { findFailingOverSentinel } from '../../nodes/shard-roles';
+import type { Task, Work } from '../../nodes/task';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { serverFile } from '../../servers/node-config';
-import { type RestartChange, whyUnsettled } from './restart-plan';
-
-/** A change on its way to the nodes of a topology. */
-export interface Rollout<Monitor = NodeControl> extends Task<Monitor> {
-  readonly change: RestartChange;
-}
-
-/** How long nodes may take to find each other while none of them transfers or loads data. ms */
-export const SETTLE_TIMEOUT_MS = 60_000;
-
-/** The limit that includes full synchronizations. ms */
-const SYNC_TIMEOUT_MS = 1_800_000;
-
-/** Whether waiting for a node is pointless. */
-const isAbsent = (node: NodeSnapshot): boolean => !isRunningAndConnected(node);
-
-const isLoadingOrSyncing = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data'
-    ? answer.server.loading || (answer.replication.role === 'replica' && answer.replication.syncInProgress)
-    : answer.kind === 'unreachable' && answer.reason === 'loading';
-
-/**
- * Waits until the topology can do without one of its nodes.
- * @param pendingIds ids of the nodes that have yet to restart
- * @throws Failure, Cancelled
- */
-export function waitUntilSettled(
-  monitor: TopologyReader,
-  { id, name }: TopologySnapshot,
-  pendingIds: ReadonlySet<string>,
-  signal: AbortSignal,
-): Promise<TopologySnapshot> {
-  const what = text('{0} is not healthy enough for a rolling restart', name);
-  const next = text('Use {0}, then apply the change again.', userAction('repair'));
-  let busyAt = performance.now();
-  const poll = async (): Promise<TopologySnapshot | NotYet> => {
-    const topology = await monitor.query(id, { relist: true });
-    const why = whyUnsettled(topology, pendingIds);
-    if (why === undefined) return topology;
-    if (topology.nodes.some(isLoadingOrSyncing)) busyAt = performance.now();
-    if (topology.nodes.some(isAbsent) || performance.now() - busyAt > SETTLE_TIMEOUT_MS)
-      throw new Failure(what, { why, next, remedies: ['openDashboard'] });
-    return new NotYet(why);
-  };
-  return waitUntil(what, poll, { signal, timeoutMs: SYNC_TIMEOUT_MS, everyMs: 100, next });
-}
+import { isAbsent, SETTLE_TIMEOUT_MS } from './rollout';
 
 /**
  * A file that is not empty while a master hands over. It tells our unfinished failover from roles that a user has

@@ -1,19 +1,19 @@
 import { readLogTail } from '../../../core/docker/containers/logs';
 import { parseMaskedLog } from '../../../core/known-passwords';
-import { MAX_LOG_LINES } from '../../../core/logs/parse-log';
 import { writeFingerprint } from '../../../core/model/copies/running-copy';
 import { Failure } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { type Info, parseServerFacts } from '../../../core/model/parse/info';
+import { MAX_LOG_LINES } from '../../../core/model/parse/parse-log';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
 import { cancelableDelay } from '../../../core/wait';
 import { compareReplica, type ReplicaComparison } from '../../compare-data/compare-replica';
-import { queryInfo } from '../../compare-data/keyspace';
+import { queryInfo } from '../../nodes/keyspace';
+import { infoHasReached, positionFromInfo } from '../../nodes/master-data';
 import { readInfo } from '../../nodes/node-state';
 import { readConfigValues } from '../../servers/node-config';
-import { infoHasReached, positionFromInfo } from '../../start-stop/master-data';
 
 /** A replica does not have what its master has, so it must not take over. */
 export class ReplicaDiffers extends Failure {}

@@ -1,17 +1,17 @@
 import { isReplacementFor, nameBeforeSetAside } from '../../../core/docker/containers/container-row';
 import { inspectContainer, renameContainer } from '../../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../../core/docker/containers/list-containers';
+import type { Engine } from '../../../core/docker/engine';
+import { putFiles, readContainerFile } from '../../../core/docker/files/files';
 import {
   removeSetAsideContainers,
   removeUnstartedReplacements,
-} from '../../../core/docker/containers/replace-container';
-import type { Engine } from '../../../core/docker/engine';
-import { putFiles, readContainerFile } from '../../../core/docker/files/files';
+} from '../../../core/docker/servers/replace-container';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
-import type { Task } from '../../nodes/node-handle';
+import type { Task } from '../../nodes/task';
 import { configFiles, readNodeConfig } from '../../servers/node-config';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */

@@ -1,11 +1,11 @@
 import { inspectContainer } from '../../../core/docker/containers/containers';
 import { readExitReport } from '../../../core/docker/containers/logs';
+import type { Engine } from '../../../core/docker/engine';
 import {
   type ContainerDifference,
   type ContainerReplacement,
   replaceContainer,
-} from '../../../core/docker/containers/replace-container';
-import type { Engine } from '../../../core/docker/engine';
+} from '../../../core/docker/servers/replace-container';
 import { causedBy, errorMessage, Failure, requireExisting, warnOnError } from '../../../core/model/failure';
 import { LockLost, NEVER_ABORTED } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -14,7 +14,9 @@ import { mastersOf, requireContainer } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
-import type { NodeInTopology, Remark, Task } from '../../nodes/node-handle';
+import type { NodeInTopology } from '../../nodes/node-handle';
+import type { Remark } from '../../nodes/remark';
+import type { Task } from '../../nodes/task';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { takeDown } from '../../start-stop/take-down';
 

@@ -4,10 +4,11 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { nameList, type Text, text } from '../../../core/model/text';
 import { masterOf, shardNodesOf, topologyStructure } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
-import { removeUnwantedSnapshots } from '../../backup/snapshots/data-files';
+import { removeUnwantedSnapshots } from '../../data-files/discard-sync-snapshots';
+import { releaseHolds, releaseHoldsAfterFailure } from '../../holds/release-holds';
 import { nodeHandles } from '../../nodes/node-handle';
-import { releaseHolds, releaseHoldsAfterFailure } from '../../start-stop/release-holds';
-import { handOver, type Rollout, waitUntilSettled } from './hand-over';
+import { handOver } from './hand-over';
+import { readPredecessor } from './predecessor';
 import {
   countRejectedCommands,
   ReplicaComparer,
@@ -15,8 +16,9 @@ import {
   ReplicaRejects,
   readLastRejection,
 } from './proven-copy';
-import { readPredecessor, restartNode } from './restart-node';
+import { restartNode } from './restart-node';
 import { nextRestartStep } from './restart-plan';
+import { type Rollout, waitUntilSettled } from './rollout';
 
 export interface RestartAllResult {
   /** Names of the nodes, in order. */

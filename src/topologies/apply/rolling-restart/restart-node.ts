@@ -1,13 +1,11 @@
 import { posix } from 'node:path';
-import * as z from 'zod/mini';
-import type { ContainerDifference } from '../../../core/docker/containers/replace-container';
 import type { Engine } from '../../../core/docker/engine';
-import { putFiles, readContainerFile } from '../../../core/docker/files/files';
+import { putFiles } from '../../../core/docker/files/files';
+import type { ContainerDifference } from '../../../core/docker/servers/replace-container';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
-import { EMPTY_SNAPSHOT } from '../../../core/model/rdb/sync-snapshot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
@@ -16,12 +14,16 @@ import {
   removeUnwantedSnapshot,
   type SavingMaster,
   waitUntilNotSaving,
-} from '../../backup/snapshots/consistent-save';
-import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../backup/snapshots/data-files';
-import { serverCommand } from '../../create/server-config';
-import { pauseCommands } from '../../failover/failover-plan';
+} from '../../data-files/consistent-save';
+import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../data-files/data-files';
+import { EMPTY_SNAPSHOT } from '../../data-files/sync-snapshot';
+import { failsOverByItself, holdReplica } from '../../holds/holds';
+import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from '../../nodes/master-data';
 import { readRole } from '../../nodes/node-handle';
+import { pauseCommands } from '../../nodes/pause-commands';
+import { serverCommand } from '../../server-config/server-config';
 import { readImageStartOptions, readServerVersion } from '../../servers/inspect-image';
+import { isDataNode, needsImage } from '../../servers/node-change';
 import {
   configAfterChange,
   configFiles,
@@ -34,66 +36,11 @@ import {
 import { imageIdOf, runningImage } from '../../servers/running-image';
 import { waitUntilLoaded } from '../../servers/temporary-server';
 import { DataNotLoaded } from '../../start-stop/confirm-data';
-import { failsOverByItself, holdReplica } from '../../start-stop/holds';
-import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from '../../start-stop/master-data';
-import type { Rollout } from './hand-over';
+import { findRevertTarget, type Predecessor, readPredecessor, writePredecessor } from './predecessor';
 import { countRejectedCommands, readLastRejection } from './proven-copy';
 import { CONF_AFTER_FILE, CONF_BEFORE_FILE } from './put-back';
 import { type ReplacementOptions, replaceNode } from './replace-node';
-import { isDataNode, needsImage, type RestartChange } from './restart-plan';
-
-/** The file that holds a replica's predecessor. It is outside the volume, so it goes away with the container. */
-const PREDECESSOR_FILE = '.topology-predecessor';
-
-const predecessorSchema = z.object({
-  image: z.string(),
-  imageId: z.string(),
-  /** The id of the container of its master, which did not have the change yet. */
-  master: z.string(),
-  conf: z.string(),
-  nodesConf: z.optional(z.string()),
-});
-
-/**
- * The image and configuration that a replica had before it got a change ahead of its master. It cannot go back with its
- * present files, which the old server may be unable to read. But it can with these, and with a new copy of the master's
- * data.
- */
-type Predecessor = z.infer<typeof predecessorSchema>;
-
-/** @throws Failure */
-const writePredecessor = (engine: Engine, containerId: string, predecessor: Predecessor): Promise<void> =>
-  putFiles(engine, containerId, '/', [serverFile(PREDECESSOR_FILE, JSON.stringify(predecessor))]);
-
-/** Undefined unless the node is a replica whose master is still the same. @throws Failure */
-export async function readPredecessor(
-  engine: Engine,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-): Promise<Predecessor | undefined> {
-  const master = masterOf(node, topology);
-  const file = master && (await readContainerFile(engine, requireContainer(node).id, `/${PREDECESSOR_FILE}`));
-  if (!file?.length) return undefined;
-  const predecessor = predecessorSchema.parse(JSON.parse(file.toString('latin1')));
-  if (predecessor.master !== master?.container?.id) return undefined;
-  return (await imageIdOf(engine, predecessor.image)) === predecessor.imageId
-    ? predecessor
-    : { ...predecessor, image: predecessor.imageId };
-}
-
-/** The predecessor of a replica, if a change takes it back to that image. @throws Failure */
-export async function findRevertTarget(
-  engine: Engine,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  change: RestartChange,
-): Promise<Predecessor | undefined> {
-  if (change.image === undefined || !needsImage(node, change)) return undefined;
-  const predecessor = await readPredecessor(engine, topology, node);
-  return predecessor && predecessor.imageId === (await imageIdOf(engine, change.image))
-    ? predecessor
-    : undefined;
-}
+import type { Rollout } from './rollout';
 
 interface NodeRestart extends Rollout<Provisioner> {
   /** Ids of the nodes that lack the change. */

@@ -1,4 +1,3 @@
-import type { ConfigChange } from '../../../core/model/config/edit';
 import { allSentinelViews } from '../../../core/model/health/node-health';
 import { joinNames } from '../../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -6,14 +5,7 @@ import { render, type Text, text } from '../../../core/model/text';
 import { isPeerReachable, observedRole, topologyStructure } from '../../../core/model/topology';
 import { distinctBy } from '../../../core/model/util/collections';
 import { successorIn } from '../../failover/plan-failover';
-import type { SettingValues } from '../settings';
-
-/** The differences that the nodes have after a rolling restart. */
-export interface RestartChange {
-  readonly image?: string | undefined;
-  /** For data nodes only. */
-  readonly config?: ConfigChange | undefined;
-}
+import { isDataNode, needsImage, type RestartChange, type SettingValues } from '../../servers/node-change';
 
 /** The result of trying a change on temporary servers. */
 export interface RestartCheck {
@@ -29,15 +21,6 @@ export interface RestartCheck {
 
 /** Removes duplicates. Each shard and each step has its remarks, and many say the same. */
 export const distinctTexts = (texts: readonly Text[]): Text[] => distinctBy(texts, render);
-
-/** Podman lists images with their registry and tag. */
-const shortImage = (image: string): string =>
-  image.replace(/^(docker\.io\/|localhost\/)?(library\/)?/, '').replace(/:latest$/, '');
-
-export const needsImage = ({ container }: NodeSnapshot, { image }: RestartChange): boolean =>
-  image !== undefined && container !== undefined && shortImage(container.image) !== shortImage(image);
-
-export const isDataNode = ({ intended }: NodeSnapshot): boolean => intended !== 'sentinel';
 
 /** The nodes that may have to restart. A snapshot does not tell which ones have the configuration already. */
 export const nodesToRestart = ({ nodes }: TopologySnapshot, change: RestartChange): NodeSnapshot[] =>

@@ -1,37 +1,36 @@
 import { removeUnstartedHelpers } from '../../../core/docker/containers/helper-container';
-import { LABEL } from '../../../core/docker/labels';
 import { listBackups, listBackupVolumes } from '../../../core/docker/volumes/volumes';
 import type { Backup } from '../../../core/model/backup';
 import { assertChecks } from '../../../core/model/checks';
 import { Failure, withAdvice } from '../../../core/model/failure';
 import { monitoredMasterName } from '../../../core/model/health/node-health';
-import { LockLost, LossRefused, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import { LossRefused } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
+import { LABEL } from '../../../core/stored/labels';
 import { suggestedBackupName } from '../../backup/backup-layout';
 import { createBackup, deleteBackup } from '../../backup/create-backup';
-import { nodeHandles, type Task, wrapServerError } from '../../nodes/node-handle';
+import { releaseHolds } from '../../holds/release-holds';
+import { nodeHandles } from '../../nodes/node-handle';
+import { wrapServerError } from '../../nodes/server-errors';
+import type { Task } from '../../nodes/task';
+import type { SettingValues } from '../../servers/node-change';
+import { needsImage, type RestartChange } from '../../servers/node-change';
 import { findNodesLackingChange } from '../../servers/node-config';
 import { trialPurpose } from '../../servers/trial-server';
 import { DataNotLoaded } from '../../start-stop/confirm-data';
 import { startNodes } from '../../start-stop/lifecycle';
-import { releaseHolds } from '../../start-stop/release-holds';
 import { checkTopology } from '../../verify/verify-topology';
-import type { SettingValues } from '../settings';
 import { planSettingsTransfers, transferSettings } from './carry-settings';
 import { assertManaged, checkRestart } from './check-restart';
-import { finishHandOver, type Rollout, SETTLE_TIMEOUT_MS } from './hand-over';
+import { finishHandOver } from './hand-over';
 import { ReplicaDiffers } from './proven-copy';
 import { resolveInterruptedReplacements } from './put-back';
 import { ChangeRolledBack, type RestartAllResult, restartAll } from './restart-all';
-import {
-  distinctTexts,
-  needsImage,
-  type RestartChange,
-  type RestartCheck,
-  stoppedNodes,
-} from './restart-plan';
+import { distinctTexts, type RestartCheck, stoppedNodes } from './restart-plan';
+import { type Rollout, SETTLE_TIMEOUT_MS } from './rollout';
 
 export interface RestartOutcome extends RestartAllResult {
   /** The data from before a change of the image. */

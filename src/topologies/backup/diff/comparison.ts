@@ -19,18 +19,15 @@ import {
   readDigestBuffer,
 } from '../../compare-data/key-digests';
 import { type KeyPage, keyBuffer } from '../../compare-data/key-pages';
-import { type ConnectedServer, runInDatabase, sum, tryInDatabase } from '../../compare-data/keyspace';
 import { readPlainDigests } from '../../compare-data/plain-digests';
-import type { Work } from '../../nodes/node-handle';
+import { type ConnectedServer, runInDatabase, sum, tryInDatabase } from '../../nodes/keyspace';
+import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
 import { findDataMasters, mastersImage } from '../data-masters';
+import { createSourceComparer, INEXACT_EXPIRY_TOLERANCE_MS } from '../restore/compare-keys';
 import { type LoadedServer, withLoadedServers } from '../restore/loaded-server';
 import { readLoadedModules } from '../restore/modules';
-import {
-  createSourceComparer,
-  INEXACT_EXPIRY_TOLERANCE_MS,
-  removeHiddenDuplicates,
-} from '../restore/overlap';
+import { removeHiddenDuplicates } from '../restore/overlap';
 import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
 import { CurrentMasters, MastersChanged } from './current-masters';
 

@@ -6,7 +6,8 @@ import { runIdOf } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
 import { scaleTimeout } from '../../../core/time-limits';
 import { cancelableDelay } from '../../../core/wait';
-import { isExpectedError, isServerRequestError, type Work } from '../../nodes/node-handle';
+import { isExpectedError, isServerRequestError } from '../../nodes/server-errors';
+import type { Work } from '../../nodes/task';
 import { type DataMasters, findDataMasters } from '../data-masters';
 import { openRestoreTarget, type RestoreTarget } from '../restore/restore-target';
 

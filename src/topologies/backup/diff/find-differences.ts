@@ -9,13 +9,15 @@ import { groupBy } from '../../../core/model/util/collections';
 import type { KeyVerdict } from '../../compare-data/compare-keys';
 import type { DigestLine } from '../../compare-data/key-digests';
 import { checkKeysExist, type KeyPage, scanPages } from '../../compare-data/key-pages';
-import { forEachWithReadAhead, keyCounts, queryInfo, sum } from '../../compare-data/keyspace';
 import { readValuePreviews, type ValuePreview } from '../../compare-data/value-previews';
-import { type Work, wrapServerError } from '../../nodes/node-handle';
+import { forEachWithReadAhead, keyCounts, queryInfo, sum } from '../../nodes/keyspace';
+import { wrapServerError } from '../../nodes/server-errors';
+import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
 import { isOneShardBackup } from '../one-shard';
 import type { LoadedServer } from '../restore/loaded-server';
-import { progressCounter, type RestoreTarget, type TargetMaster } from '../restore/restore-target';
+import { progressCounter } from '../restore/progress';
+import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
 import { type BackupComparison, queryOwners, withBackupComparison } from './comparison';
 
 /** `unchecked`: type and expiry are the same, but equal values of this type may look different, as those of modules do. */

@@ -3,7 +3,6 @@
 import { inspectContainer } from '../../../core/docker/containers/containers';
 import { Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
-import { describeContainerMemoryShortage, describeMemoryShortage } from '../../../core/model/memory-limits';
 import type { ByteString } from '../../../core/model/slots/key-names';
 import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
@@ -17,13 +16,15 @@ import {
   scanPages,
   unpackStrings,
 } from '../../compare-data/key-pages';
-import { type ConnectedServer, runInDatabase, sum } from '../../compare-data/keyspace';
-import type { Work } from '../../nodes/node-handle';
-import { readMemory } from '../../nodes/node-state';
+import { type ConnectedServer, runInDatabase, sum } from '../../nodes/keyspace';
+import { describeContainerMemoryShortage, describeMemoryShortage } from '../../nodes/memory-limits';
+import { readMemory } from '../../nodes/read-memory';
+import type { Work } from '../../nodes/task';
 import { type BackupComparison, queryOwners } from '../diff/comparison';
 import type { KeyDifference } from '../diff/find-differences';
 import type { LoadedServer } from '../restore/loaded-server';
-import { progressCounter, type RestoreTarget, type TargetMaster } from '../restore/restore-target';
+import { progressCounter } from '../restore/progress';
+import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
 
 /** Which keys of a backup to restore. With both `missing` and `pattern`, only the missing keys that match are added. */
 export interface KeySelection {

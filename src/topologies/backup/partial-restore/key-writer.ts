@@ -1,14 +1,15 @@
 import { formatCount } from '../../../core/model/format';
-import { describeEvictions, type ServerMemory } from '../../../core/model/memory-limits';
 import { parseInfo } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { poll } from '../../../core/wait';
 import type { KeyBatch } from '../../compare-data/key-batch';
 import { checkKeysExist, packStrings } from '../../compare-data/key-pages';
-import { type ConnectedServer, queryInfo, sum, tryInDatabase } from '../../compare-data/keyspace';
-import { isServerRequestError, type Work } from '../../nodes/node-handle';
-import { readMemory } from '../../nodes/node-state';
+import { type ConnectedServer, queryInfo, sum, tryInDatabase } from '../../nodes/keyspace';
+import { describeEvictions, type ServerMemory } from '../../nodes/memory-limits';
+import { readMemory } from '../../nodes/read-memory';
+import { isServerRequestError } from '../../nodes/server-errors';
+import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
 import type { BackupComparison } from '../diff/comparison';
 import {
@@ -19,8 +20,9 @@ import {
 } from '../restore/eviction-protection';
 import { unconfirmedReplicasRemark } from '../restore/load-snapshot';
 import type { LoadedServer } from '../restore/loaded-server';
+import { progressCounter } from '../restore/progress';
 import { readKeyBatches } from '../restore/restore-keys';
-import { progressCounter, type RestoreTarget, type TargetMaster } from '../restore/restore-target';
+import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
 import { ABSENT_DIGEST, type ChosenPage } from './choose-keys';
 import { writeUnlessChanged } from './write-unless-changed';
 

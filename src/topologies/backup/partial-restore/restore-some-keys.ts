@@ -1,10 +1,11 @@
 import { listBackups } from '../../../core/docker/volumes/volumes';
 import type { Backup } from '../../../core/model/backup';
 import { formatCount } from '../../../core/model/format';
-import { refuseLoss } from '../../../core/model/operation-context';
+import { refuseLoss } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
-import { sum } from '../../compare-data/keyspace';
-import { type Work, wrapServerError } from '../../nodes/node-handle';
+import { sum } from '../../nodes/keyspace';
+import { wrapServerError } from '../../nodes/server-errors';
+import type { Work } from '../../nodes/task';
 import { safetyBackupName } from '../backup-layout';
 import { createBackup } from '../create-backup';
 import { type BackupComparison, withBackupComparison } from '../diff/comparison';

@@ -19,8 +19,9 @@ import {
   replyItems,
   runInDatabase,
   tryInDatabase,
-} from '../../compare-data/keyspace';
-import { targetOf, type Work } from '../../nodes/node-handle';
+} from '../../nodes/keyspace';
+import { targetOf } from '../../nodes/node-handle';
+import type { Work } from '../../nodes/task';
 import type { BackupComparison } from '../diff/comparison';
 import type { LoadedServer } from '../restore/loaded-server';
 import { encodeRestoreCommands } from '../restore/restore-keys';

@@ -1,8 +1,8 @@
 /** Tells without a server whether a snapshot or an append-only file is empty. What is not understood counts as data. */
 
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
+import { decodeSnapshotHeader } from '../../data-files/decode-snapshot';
 import { type LocalDataFile, measureDataFile, readFileStart } from '../data-file';
-import { decodeSnapshotHeader } from '../snapshots/decode-snapshot';
 
 /** Files without keys are tiny, unless commands deleted them. Longer ones are not searched. */
 const MAX_SCANNED_BYTES = 16 * 1024 * 1024;

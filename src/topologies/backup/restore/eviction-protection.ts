@@ -8,7 +8,7 @@ import { parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { type BytesReply, type RedisCommand, ServerError } from '../../../core/redis/reply';
-import { BULK_TIMEOUT_MS, replyItems } from '../../compare-data/keyspace';
+import { BULK_TIMEOUT_MS, replyItems } from '../../nodes/keyspace';
 
 /** Sends commands to the database and the slots in question. @returns the replies; of the target's, only errors count */
 export type SendBatch = (commands: readonly RedisCommand[]) => Promise<(BytesReply | ServerError)[]>;

@@ -1,6 +1,6 @@
 /** Makes a running master load its snapshot file. Unlike a restart, that keeps its role, clients, users and settings. */
 
-import type { StagedFile } from '../../../core/docker/files/file-streams';
+import type { StagedFile } from '../../../core/docker/files/staged-file';
 import { errorMessage, Failure, throwIfCancelled, warnOnError } from '../../../core/model/failure';
 import { keyCountIn, parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
@@ -10,22 +10,23 @@ import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { cancelableDelay } from '../../../core/wait';
 import {
+  type DumpFile,
+  isSaving,
+  removeUnwantedSnapshot,
+  waitUntilNotSaving,
+} from '../../data-files/consistent-save';
+import {
   type ConnectedServer,
   queryInfo,
   querySetting,
   runInDatabase,
   tryInDatabase,
-} from '../../compare-data/keyspace';
-import { openDedicatedConnection, targetOf, type Work } from '../../nodes/node-handle';
+} from '../../nodes/keyspace';
+import { openDedicatedConnection, targetOf } from '../../nodes/node-handle';
+import type { Work } from '../../nodes/task';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../../servers/temporary-server';
 import { changeSettingsTemporarily } from '../../temporary-changes/note-changes';
-import {
-  type DumpFile,
-  isSaving,
-  removeUnwantedSnapshot,
-  waitUntilNotSaving,
-} from '../snapshots/consistent-save';
 import type { TargetMaster } from './restore-target';
 
 /** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */

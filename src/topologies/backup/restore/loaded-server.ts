@@ -2,13 +2,14 @@ import type { Engine } from '../../../core/docker/engine';
 import { putFiles, readContainerFile } from '../../../core/docker/files/files';
 import type { BackupShard } from '../../../core/model/backup';
 import { errorMessage, Failure } from '../../../core/model/failure';
-import { parseServerMemory } from '../../../core/model/memory-limits';
 import { parseInfo } from '../../../core/model/parse/info';
 import { quoteConfigArg, quoteShellArg } from '../../../core/model/quoting';
-import { snapshotLoadFailure } from '../../../core/model/rdb/load-failure';
 import { type Text, text } from '../../../core/model/text';
-import { deleteKeys, keyCounts, runInDatabase } from '../../compare-data/keyspace';
 import { generatePassword } from '../../create/new-secrets';
+import { AOF_REPLAY_CONFIG, replayFailure, replayLosses } from '../../data-files/replay';
+import { deleteKeys, keyCounts, runInDatabase } from '../../nodes/keyspace';
+import { snapshotLoadFailure } from '../../nodes/load-failure';
+import { parseServerMemory } from '../../nodes/memory-limits';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { readServerVersion } from '../../servers/inspect-image';
 import {
@@ -25,7 +26,6 @@ import {
   shardPath,
 } from '../backup-layout';
 import { assertBackupVolumeExists } from '../backup-volume';
-import { AOF_REPLAY_CONFIG, replayFailure, replayLosses } from '../snapshots/replay';
 import type { LoadedModule } from './modules';
 import { argumentsForDump } from './time-series';
 

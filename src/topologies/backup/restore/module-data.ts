@@ -12,15 +12,9 @@ import { isKnownModule } from '../../../core/model/parse/beside-keys';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
 import { listSearchIndexes } from '../../compare-data/beside-keys';
-import {
-  type ConnectedServer,
-  deleteKeys,
-  replyField,
-  runIfKnown,
-  runOnEachKey,
-} from '../../compare-data/keyspace';
-import type { Work } from '../../nodes/node-handle';
-import { readDumpFileLocation } from '../snapshots/consistent-save';
+import { readDumpFileLocation } from '../../data-files/consistent-save';
+import { type ConnectedServer, deleteKeys, replyField, runIfKnown, runOnEachKey } from '../../nodes/keyspace';
+import type { Work } from '../../nodes/task';
 import { allowsDebug, reloadSnapshot, waitForAofRewrite } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
 import type { LoadedModule } from './modules';

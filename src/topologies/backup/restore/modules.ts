@@ -1,4 +1,4 @@
-import { type ConnectedServer, replyField, replyItems, tryInDatabase } from '../../compare-data/keyspace';
+import { type ConnectedServer, replyField, replyItems, tryInDatabase } from '../../nodes/keyspace';
 
 export interface LoadedModule {
   readonly name: string;

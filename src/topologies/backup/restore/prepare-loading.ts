@@ -15,7 +15,7 @@ import {
   scanKeys,
   sum,
   tryInDatabase,
-} from '../../compare-data/keyspace';
+} from '../../nodes/keyspace';
 import { settleAll } from '../../nodes/wait';
 import { allowsDebug } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';

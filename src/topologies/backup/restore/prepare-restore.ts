@@ -2,23 +2,17 @@ import { inspectContainer } from '../../../core/docker/containers/containers';
 import type { Engine } from '../../../core/docker/engine';
 import type { BackupShard } from '../../../core/model/backup';
 import { Failure } from '../../../core/model/failure';
-import {
-  describeContainerMemoryShortage,
-  describeMemoryShortage,
-  type ServerMemory,
-} from '../../../core/model/memory-limits';
 import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
 import { type FunctionLibraries, readLibraries } from '../../compare-data/beside-keys';
+import { type ConnectedServer, runInDatabase, scanKeys, sum, tryInDatabase } from '../../nodes/keyspace';
 import {
-  type ConnectedServer,
-  runInDatabase,
-  scanKeys,
-  sum,
-  tryInDatabase,
-} from '../../compare-data/keyspace';
-import { readMemory } from '../../nodes/node-state';
+  describeContainerMemoryShortage,
+  describeMemoryShortage,
+  type ServerMemory,
+} from '../../nodes/memory-limits';
+import { readMemory } from '../../nodes/read-memory';
 import type { LoadedServer } from './loaded-server';
 import { type ModuleDataPlan, planModuleData } from './module-data';
 import type { LoadedModule } from './modules';

@@ -1,15 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
-import {
-  describeEvictions,
-  describeOutOfMemory,
-  evictedBetween,
-  type ServerMemory,
-} from '../../../core/model/memory-limits';
-import { refuseLoss } from '../../../core/model/operation-context';
 import { commandCounts } from '../../../core/model/parse/client-list';
 import { keyCountIn } from '../../../core/model/parse/info';
+import { refuseLoss } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import { type FunctionLibraries, readLibraries } from '../../compare-data/beside-keys';
 import {
@@ -19,10 +13,17 @@ import {
   runIfKnown,
   runInDatabase,
   sum,
-} from '../../compare-data/keyspace';
-import { readMemory, readMemoryAfterEviction } from '../../nodes/node-state';
+} from '../../nodes/keyspace';
+import {
+  describeEvictions,
+  describeOutOfMemory,
+  evictedBetween,
+  type ServerMemory,
+} from '../../nodes/memory-limits';
+import { readMemory, readMemoryAfterEviction } from '../../nodes/read-memory';
 import { settleAll } from '../../nodes/wait';
 import { findDataMasters } from '../data-masters';
+import { compareKeys, countKeysByDatabase, type DifferenceCounts } from './compare-keys';
 import {
   type LoadedShard,
   loadSnapshot,
@@ -31,10 +32,10 @@ import {
   unconfirmedReplicasRemark,
 } from './load-snapshot';
 import { resetMaster } from './module-data';
-import { compareKeys, countKeysByDatabase, type DifferenceCounts } from './overlap';
 import { isSameCache, type RestorePlan } from './prepare-restore';
+import { progressCounter } from './progress';
 import { restoreKeys } from './restore-keys';
-import { progressCounter, type RestoreWork, type TargetMaster } from './restore-target';
+import type { RestoreWork, TargetMaster } from './restore-target';
 import type { StagedShard } from './stage-snapshots';
 
 export interface ReplaceDataResult {

@@ -14,7 +14,7 @@ import {
   SCAN_COUNT,
   sum,
   tryInDatabase,
-} from '../../compare-data/keyspace';
+} from '../../nodes/keyspace';
 import { settleAll } from '../../nodes/wait';
 import {
   copyWithProtection,

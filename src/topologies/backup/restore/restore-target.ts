@@ -1,18 +1,17 @@
 import { Failure } from '../../../core/model/failure';
-import { formatBytes } from '../../../core/model/format';
-import type { OperationContext } from '../../../core/model/operation-context';
 import { RESTORE_CLIENT_PREFIX } from '../../../core/model/sample-traffic';
 import type { Login } from '../../../core/model/secrets';
 import type { ByteString } from '../../../core/model/slots/key-names';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { type Text, text } from '../../../core/model/text';
+import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
-import { type ConnectedServer, runInDatabase } from '../../compare-data/keyspace';
-import { targetOf, type Work } from '../../nodes/node-handle';
+import { type ConnectedServer, runInDatabase } from '../../nodes/keyspace';
+import { targetOf } from '../../nodes/node-handle';
+import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
 import type { DataMasters } from '../data-masters';
 
@@ -83,39 +82,4 @@ export function openRestoreTarget(
   const byId = new Map(masters.map((master) => [master.node.id, master]));
   const bySlot = owner.map((id) => byId.get(id ?? ''));
   return { ...target, ownerOf: (key) => bySlot[keySlotOfBytes(key)] ?? first };
-}
-
-/** Progress is reported at this interval in ms, because each step is also logged. */
-const PROGRESS_INTERVAL_MS = 1000;
-
-/** Returns a function that adds to a count, and reports the count now and then, starting with the first call. */
-export function progressCounter(
-  operation: OperationContext,
-  describe: (count: number) => Text,
-): (amount: number) => void {
-  let count = 0;
-  let reportedAt = Number.NEGATIVE_INFINITY;
-  return (amount) => {
-    count += amount;
-    if (performance.now() - reportedAt < PROGRESS_INTERVAL_MS) return;
-    reportedAt = performance.now();
-    operation.step(describe(count));
-  };
-}
-
-/** @returns a function that passes on the content of a file, and reports how much of all `bytes` has been copied */
-export function copyProgress(
-  operation: OperationContext,
-  name: string,
-  bytes: number,
-): (content: AsyncIterable<Buffer>) => AsyncGenerator<Buffer> {
-  const onCopied = progressCounter(operation, (count) =>
-    text('Copying {0}: {1} of {2}', name, formatBytes(count), formatBytes(bytes)),
-  );
-  return async function* (content) {
-    for await (const chunk of content) {
-      onCopied(chunk.length);
-      yield chunk;
-    }
-  };
 }

@@ -10,7 +10,7 @@ import {
   runInDatabase,
   runOnEachKey,
   scanKeys,
-} from '../../compare-data/keyspace';
+} from '../../nodes/keyspace';
 import type { LoadedModule } from './modules';
 import type { RestoreWork } from './restore-target';
 

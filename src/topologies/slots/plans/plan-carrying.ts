@@ -3,25 +3,7 @@
 import type { MigrationMethod } from '../../../core/model/slots/migration-progress';
 import { type Text, text } from '../../../core/model/text';
 import { distinctBy } from '../../../core/model/util/collections';
-
-export interface FunctionLibrary {
-  readonly name: string;
-  /** With one character for each byte. */
-  readonly code: string;
-  readonly functions: readonly string[];
-}
-
-export interface NonKeyData {
-  readonly id: string;
-  readonly name: string;
-  readonly libraries: readonly FunctionLibrary[];
-  readonly indexes: readonly string[];
-  /**
-   * How another master gets its indexes, if at all. We cannot copy them, because no public command returns a whole
-   * definition with its aliases and synonyms.
-   */
-  readonly indexesSpreadBy?: 'atomicMigration' | 'coordinator' | undefined;
-}
+import type { FunctionLibrary, NonKeyData } from '../../compare-data/libraries-and-indexes';
 
 /** The libraries and indexes that a master has to get, so that it can take over from another. */
 export interface NonKeyDataTransfer {

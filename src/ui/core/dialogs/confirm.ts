@@ -1,6 +1,6 @@
 import { window, workspace } from 'vscode';
 import { Cancelled, Failure } from '../../../core/model/failure';
-import { LossRefused } from '../../../core/model/operation-context';
+import { LossRefused } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import type { Confirmation, Proposal } from '../../../topologies/proposal';
 import type { CommandContext } from '../command-context';

@@ -4,18 +4,7 @@ import type { Log } from '../../../core/model/log';
 import { type Text, text } from '../../../core/model/text';
 import type { CommandId, MANAGE_TRUST_COMMAND, SHOW_PROBLEMS_COMMAND } from '../../command-ids';
 import { localize, t } from '../localize';
-
-/** A button of a notification. */
-export interface Offer {
-  readonly title: string;
-  readonly run: () => unknown;
-}
-
-export interface Notice {
-  readonly what: Text;
-  readonly severity?: 'warning' | 'error';
-  readonly offers?: readonly Offer[];
-}
+import type { Notice, Offer } from '../notice';
 
 /** Shows notices as one notification, with the gravest severity and all their buttons. Returns immediately. */
 export function showNotices(log: Log, notices: readonly Notice[]): void {

@@ -1,7 +1,8 @@
 /** One operation shows one notification: what a command has to tell is collected, and shown when the command ends. */
 import { render, type Text } from '../../../core/model/text';
 import type { CommandContext } from '../command-context';
-import { type Notice, showNotices } from './inform';
+import type { Notice } from '../notice';
+import { showNotices } from './inform';
 
 /**
  * Makes a context whose notices wait until `flush` is called. Those that come later, for example from a button, are

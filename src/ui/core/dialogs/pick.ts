@@ -15,7 +15,7 @@ import { readOnlyFailure } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import { allTopologies, ensureListed, type TopologyOnEngine } from '../../../core/monitor/known-topologies';
-import type { SelectedNode } from '../../../topologies/start-stop/node-actions';
+import type { SelectedNode } from '../../../topologies/node-actions/node-actions';
 import type { CommandContext } from '../command-context';
 import { engineName } from '../context-keys';
 import { localize, t } from '../localize';

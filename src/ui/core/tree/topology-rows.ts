@@ -50,7 +50,7 @@ import {
   type Shard,
   usesTls,
 } from '../../../core/model/topology';
-import { temporaryLabel, temporaryWarning } from '../../../topologies/temporary/temporary';
+import { temporaryLabel, temporaryWarning } from '../../../topologies/runs/temporary';
 import type { CommandId } from '../../command-ids';
 import { localize, t } from '../localize';
 

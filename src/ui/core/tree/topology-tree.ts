@@ -10,7 +10,7 @@ import {
   TreeItemCollapsibleState,
 } from 'vscode';
 import type { HealthLevel } from '../../../core/model/snapshot';
-import type { EngineSessions } from '../../../core/monitor/engine-sessions';
+import type { EngineSessions } from '../../../core/sessions/engine-sessions';
 import { RowClickCommands } from './row-clicks';
 import { formerElement, formerItemId, RowLoader } from './row-loader';
 import { topRows } from './top-rows';

@@ -4,10 +4,16 @@ import { passwordProblem } from '../../../core/model/secrets';
 import { type AppRights, DEFAULT_APP_RIGHTS, masterNameOf } from '../../../core/model/spec';
 import { masterNameProblem } from '../../../core/model/validate-spec';
 import { generatePassword } from '../../../topologies/create/new-secrets';
+import {
+  askForLine,
+  askSteps,
+  type PromptChoice,
+  type PromptStep,
+  validationError,
+} from '../../core/dialogs/prompt';
 import { t } from '../../core/localize';
 import { settings } from '../../core/settings';
 import type { WizardDraft } from './draft';
-import { askForLine, askSteps, type PromptChoice, type PromptStep, validationError } from './prompt';
 
 type AuthChoice = 'none' | 'generated' | 'own' | 'users';
 

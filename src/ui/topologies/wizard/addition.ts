@@ -9,8 +9,8 @@ import { topologyStructure } from '../../../core/model/topology';
 import { type Confirmation, withoutRoutineRemarks } from '../../../topologies/proposal';
 import { NO_SLOTS_YET_REMARK } from '../../../topologies/scaling/plan-addition';
 import type { AdditionInput } from '../../../topologies/scaling/scaling';
+import { askSteps, type PromptChoice, type PromptStep } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
-import { askSteps, type PromptChoice, type PromptStep } from './prompt';
 
 /** A row of the summary. Each of its choices holds all answers as they would be afterwards. */
 interface SummaryField<Answers> {

@@ -2,10 +2,10 @@ import type { Spec } from '../../../core/model/spec';
 import { text } from '../../../core/model/text';
 import { describeSize, sizeOf } from '../../../topologies/create/spec-summary';
 import type { TopologyFields } from '../../../topologies/topology-file/topology-fields';
+import { askSteps, type PromptChoice, type PromptStep } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
 import type { WizardContext, WizardDraft } from './draft';
 import { type OptionId, type OptionRow, optionRows, optionStep } from './options';
-import { askSteps, type PromptChoice, type PromptStep } from './prompt';
 import { sizeStep } from './shape-size';
 
 type SettingId = OptionId | 'size';

@@ -11,9 +11,9 @@ import {
   imageProblem,
   topologyNameProblem,
 } from '../../../core/model/validate-spec';
+import { askForLine, type PromptChoice, type PromptStep, validationError } from '../../core/dialogs/prompt';
 import { t } from '../../core/localize';
 import type { WizardContext, WizardDraft } from './draft';
-import { askForLine, type PromptChoice, type PromptStep, validationError } from './prompt';
 
 /** Asks for the name. If it is taken on the engine, the error suggests a free one. */
 export function nameStep(context: WizardContext): PromptStep<WizardDraft> {

@@ -24,10 +24,6 @@ import {
   specWarnings,
   summarizeSpec,
 } from '../../../topologies/create/spec-summary';
-import { localize, t } from '../../core/localize';
-import { settings } from '../../core/settings';
-import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
-import type { WizardContext, WizardDraft } from './draft';
 import {
   askForLine,
   askSteps,
@@ -35,7 +31,11 @@ import {
   type PromptStep,
   validationError,
   validationWarning,
-} from './prompt';
+} from '../../core/dialogs/prompt';
+import { localize, t } from '../../core/localize';
+import { settings } from '../../core/settings';
+import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
+import type { WizardContext, WizardDraft } from './draft';
 import { numberStep, validateFields } from './shape-size';
 
 /**

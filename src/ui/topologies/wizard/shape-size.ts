@@ -12,8 +12,6 @@ import {
   type TopologySize,
   withSize,
 } from '../../../topologies/create/spec-summary';
-import { localize, t } from '../../core/localize';
-import { type WizardDraft, withNumber, withShape } from './draft';
 import {
   askSteps,
   type PromptChoice,
@@ -22,7 +20,9 @@ import {
   type ValidationMessage,
   validationError,
   validationWarning,
-} from './prompt';
+} from '../../core/dialogs/prompt';
+import { localize, t } from '../../core/localize';
+import { type WizardDraft, withNumber, withShape } from './draft';
 
 export function shapeStep(needsHostClients: boolean): PromptStep<WizardDraft> {
   return async (ask, draft) => {

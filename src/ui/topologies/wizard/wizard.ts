@@ -4,12 +4,12 @@ import type { Log } from '../../../core/model/log';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import { isEncrypted, machineWarnings } from '../../../topologies/create/placement';
 import { describePlacement, describeSize, sizeOf } from '../../../topologies/create/spec-summary';
+import { askSteps, type PromptChoice, type PromptStep } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
 import { createWizardContext, initialDraft, type WizardContext, type WizardDraft } from './draft';
 import { imageStep, nameStep } from './name-image';
 import { createItem, optionStep, showOptionsMenu } from './options';
-import { askSteps, type PromptChoice, type PromptStep } from './prompt';
 import { shapeStep, sizeStep } from './shape-size';
 
 /**

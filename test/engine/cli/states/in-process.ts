@@ -1,6 +1,6 @@
 import { vi } from 'vitest';
 import { createProgram } from '../../../../src/cli/program';
-import { withProgramSeparator } from '../../../../src/cli/topologies/run/run-arguments';
+import { withProgramSeparator } from '../../../../src/cli/run/run-arguments';
 
 export interface Result {
   readonly code: number;

@@ -5,10 +5,10 @@ import { silentLog } from '../../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { render, type Text } from '../../../../src/core/model/text';
 import { restoreTopology } from '../../../../src/topologies/backup/backup';
-import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
 import { setUpTopology } from '../../../../src/topologies/create/create';
 import { readTopology } from '../../../../src/topologies/find-topologies';
 import { proposeHeal, proposePartition } from '../../../../src/topologies/partition/partition';
+import { selectBackup } from '../../../../src/topologies/up/propose-restore';
 
 /**
  * Another process, which gets no further than a given step.

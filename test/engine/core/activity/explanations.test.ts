@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import { ActivityLogs } from '../../../../src/core/activity/timelines';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { peersOf } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import { ActivityLogs } from '../../../../src/core/activity/timelines';
 import type { EngineEvent } from '../../../../src/core/docker/events';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';

@@ -3,8 +3,8 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { createEngineApplication } from '../../../../src/features';
+import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { failOver } from '../../../../src/topologies/failover/failover';
-import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';
 import { node, work } from '../../../fixtures/fixture';

@@ -1,13 +1,13 @@
 import { expect, onTestFinished } from 'vitest';
 import { readLogTail } from '../../../../src/core/docker/containers/logs';
-import { parseLog } from '../../../../src/core/logs/parse-log';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
+import { parseLog } from '../../../../src/core/model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { failOver, proposeFailover } from '../../../../src/topologies/failover/failover';
+import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';
 import { node, quickFailover, work } from '../../../fixtures/fixture';

@@ -1,4 +1,4 @@
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { render } from '../../../../src/core/model/text';
 
 /** A line of a server's log, or an event of the engine such as `kill`. */

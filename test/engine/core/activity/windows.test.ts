@@ -1,19 +1,19 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { createVolume, listActivityVolumes } from '../../../../src/core/docker/volumes/volumes';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, type Text, text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { runDrill } from '../../../../src/drills/drill/drill';
 import { describeDrillOutcome } from '../../../../src/drills/drill/drill-result';
 import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
 import { createEngineApplication } from '../../../../src/features';
+import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 import { Fixture, node, quickFailover, work } from '../../../fixtures/fixture';
 

@@ -3,7 +3,7 @@
 
 import type Dockerode from 'dockerode';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { pingEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { pingEngine } from '../../../../src/core/docker/connect-engine';
 import {
   createContainer,
   inspectContainer,
@@ -17,17 +17,17 @@ import {
 } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { followLogs } from '../../../../src/core/docker/containers/logs';
-import { startServerContainer } from '../../../../src/core/docker/containers/start-server';
-import { stopServerContainer } from '../../../../src/core/docker/containers/stop-server';
 import { isConflict, isNotFound } from '../../../../src/core/docker/engine-errors';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import { hasImage, inspectImage, listLocalImages } from '../../../../src/core/docker/images/images';
 import { pullImage } from '../../../../src/core/docker/images/pull-image';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { isHostPortFree, listTakenPorts } from '../../../../src/core/docker/networks/ports';
+import { startServerContainer } from '../../../../src/core/docker/servers/start-server';
+import { stopServerContainer } from '../../../../src/core/docker/servers/stop-server';
 import { createVolume, listTopologyVolumes, removeVolume } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { isBuiltIn } from '../../../lab/built-in-engine';
 import { IMAGE, type Lab, openLab } from './lab';
 

@@ -4,7 +4,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
 import { followLogs } from '../../../../src/core/docker/containers/logs';
 import { connectionProblemOf } from '../../../../src/core/docker/engine-errors';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import { startContainer } from '../../../../src/core/docker/containers/containers';
 import { execWithStreams } from '../../../../src/core/docker/exec/exec-streams';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';

@@ -1,13 +1,13 @@
 import { homedir } from 'node:os';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import { isPodman } from '../../../../src/core/docker/connection/podman';
 import { createContainer, removeContainer } from '../../../../src/core/docker/containers/containers';
 import { listAllContainers } from '../../../../src/core/docker/containers/list-containers';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { LABEL, writeNodeLabels } from '../../../../src/core/docker/labels';
 import { listTopologyNetworks, removeNetwork } from '../../../../src/core/docker/networks/networks';
 import { listTopologyVolumes, removeVolume } from '../../../../src/core/docker/volumes/volumes';
+import { LABEL, writeNodeLabels } from '../../../../src/core/stored/labels';
 import { busyboxImage } from '../../../lab/images';
 import { uniqueName } from '../../../lab/run-record';
 

@@ -4,16 +4,16 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
 import { allowsFixedAddress } from '../../../../src/core/docker/containers/helper-container';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
-import { replaceContainer } from '../../../../src/core/docker/containers/replace-container';
-import { LABEL } from '../../../../src/core/docker/labels';
 import {
   createTopologyNetwork,
   listTopologyNetworks,
   readNetworkAddresses,
   removeNetwork,
 } from '../../../../src/core/docker/networks/networks';
-import { subnetAddresses } from '../../../../src/core/model/addresses/addresses';
+import { replaceContainer } from '../../../../src/core/docker/servers/replace-container';
+import { subnetAddresses } from '../../../../src/core/model/addresses/subnets';
 import { Cancelled } from '../../../../src/core/model/failure';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { IMAGE, type Lab, openLab } from './lab';
 
 let lab: Lab;

@@ -6,11 +6,11 @@ import {
   startContainer,
   stopContainer,
 } from '../../../../src/core/docker/containers/containers';
-import { LABEL } from '../../../../src/core/docker/labels';
 import {
   requireNetworkHolder,
   stopIdleNetworkHolder,
 } from '../../../../src/core/docker/networks/shared-network';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { type Lab, openLab } from './lab';
 
 let lab: Lab;

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, onTestFinished, test } from 'vitest';
-import { stopServerContainer } from '../../../../src/core/docker/containers/stop-server';
+import { stopServerContainer } from '../../../../src/core/docker/servers/stop-server';
 import { ByHand } from '../../../fixtures/by-hand';
 
 interface Event {

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import { type Lab, openLab } from './lab';

@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { createEngineApplication, createMonitor } from '../../../../src/features';

@@ -8,8 +8,8 @@ import { observedRole } from '../../../../src/core/model/topology';
 import { createEngineApplication } from '../../../../src/features';
 import { tearDownTopology } from '../../../../src/topologies/create/create';
 import { failOver } from '../../../../src/topologies/failover/failover';
+import { type NodeActionName, runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { runOperation } from '../../../../src/topologies/run-operation';
-import { type NodeActionName, runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 /** Two windows, each with its own engine connection. */

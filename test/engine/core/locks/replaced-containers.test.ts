@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { setAsideName } from '../../../../src/core/docker/containers/container-row';
-import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
+import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
 import { replaceNode } from '../../../../src/topologies/apply/rolling-restart/replace-node';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';

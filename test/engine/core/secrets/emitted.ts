@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { renderMarkdown } from '../../../../src/core/document';
 import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
 import { connectionInfo } from '../../../../src/core/model/connection-info';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { nodeDocument, readNodeDetails } from '../../../../src/diagnosis/reports/node-report';
 import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';
 import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';

@@ -3,7 +3,7 @@ import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { DATA_DIR, TLS_FOLDER } from '../../../../src/core/model/config/node-paths';
 import type { TopologySecrets } from '../../../../src/core/model/secrets';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { CA_KEY } from '../../../../src/topologies/create/tls';
+import { CA_KEY } from '../../../../src/topologies/server-config/tls';
 import type { Fixture } from '../../../fixtures/fixture';
 
 /**

@@ -12,7 +12,7 @@ import { assertChecks } from '../../../../src/core/model/checks';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { observedRole } from '../../../../src/core/model/topology';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { startNodes } from '../../../../src/topologies/start-stop/lifecycle';

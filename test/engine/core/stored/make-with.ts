@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { TopologyOptions } from '../../../../src/cli/library-types';
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { Spec } from '../../../../src/core/model/spec';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';

@@ -1,8 +1,8 @@
 import { parseServerUrl } from '../../../../src/core/model/addresses/server-url';
-import { AddressMonitor } from '../../../../src/diagnosis/addresses/address-monitor';
-import { findByAddress } from '../../../../src/diagnosis/addresses/watch-address';
 import { Diagnostics } from '../../../../src/diagnosis/evidence/diagnostics';
 import { type Diagnosis, diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
+import { AddressMonitor } from '../../../../src/diagnosis/watch/address-monitor';
+import { findByAddress } from '../../../../src/diagnosis/watch/watch-address';
 import { testLog } from '../../../lab/test-log';
 
 /** What `status` finds at an address, but in this process, where a test can answer name lookups. */

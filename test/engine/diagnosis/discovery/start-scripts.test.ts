@@ -2,7 +2,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 // What operations rely on about a container's next start is certain or unknown, and hints for connecting remain.
 import { afterAll, expect, test } from 'vitest';
-import { readStartup, type Startup } from '../../../../src/core/startup/read-startup';
+import { readStartup, type Startup } from '../../../../src/core/docker/servers/read-startup';
 import { ByHand } from '../../../fixtures/by-hand';
 
 const hand = new ByHand();

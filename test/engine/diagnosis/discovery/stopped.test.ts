@@ -1,7 +1,7 @@
 // @module-tag release
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { relistAllEngines } from '../../../../src/core/monitor/lookup';
+import { relistAllEngines } from '../../../../src/core/sessions/lookup';
 import { ByHand } from '../../../fixtures/by-hand';
 
 const hand = new ByHand();

@@ -6,7 +6,7 @@ import { observedRole } from '../../../../src/core/model/topology';
 import { timeLimits } from '../../../../src/core/time-limits';
 import { startExercise } from '../../../../src/learn/exercises/exercise';
 import { setUpTopology } from '../../../../src/topologies/create/create';
-import { type NodeActionName, runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
+import { type NodeActionName, runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { clientFor } from '../../../bench/failover/clients';
 import { Writer } from '../../../bench/failover/writer';
 import { AppFixture } from '../../../fixtures/app-fixture';

@@ -8,13 +8,13 @@ import { changeRequest } from '../../../../src/topologies/apply/requested-change
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { discardBackup } from '../../../../src/topologies/backup/create-backup';
 import { failOver } from '../../../../src/topologies/failover/failover';
+import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import {
   type AdditionInput,
   proposeAddition,
   proposeNodeRemovals,
 } from '../../../../src/topologies/scaling/scaling';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
-import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import type { TopologyFields } from '../../../../src/topologies/topology-file/topology-fields';
 import type { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';

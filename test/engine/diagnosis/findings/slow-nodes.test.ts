@@ -7,10 +7,10 @@ import { openSlots, slotOwners } from '../../../../src/core/model/slots/slot-own
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { keyCountOf } from '../../../../src/core/model/topology';
-import { waitForSlowNodes } from '../../../../src/core/monitor/await-slow-nodes';
 import { NoReply } from '../../../../src/core/redis/reply';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { setUpTopology } from '../../../../src/topologies/create/create';
+import { waitForSlowNodes } from '../../../../src/topologies/nodes/await-slow-nodes';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { rebalanceAfterAddingShard } from '../../../../src/ui/topologies/migration';
 import { AppFixture } from '../../../fixtures/app-fixture';

@@ -4,7 +4,7 @@
 import { createServer, type Server, Socket } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import { createMonitor } from '../../../../src/features';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { Watch } from '../../../fixtures/findings-watch';

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
-import type { RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import type { RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { work } from '../../../fixtures/fixture';
 import { agreed } from '../../../fixtures/repairer';
 import { BrokenCluster } from './broken-cluster';

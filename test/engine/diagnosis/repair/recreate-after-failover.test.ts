@@ -1,7 +1,7 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import * as containers from '../../../../src/core/docker/containers/replace-container';
+import * as containers from '../../../../src/core/docker/servers/replace-container';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Repairer } from '../../../fixtures/repairer';
 

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { EngineEvent } from '../../../../src/core/docker/events';
 import { Cancelled } from '../../../../src/core/model/failure';
-import type { RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import type { RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
 import { agreed, Repairer } from '../../../fixtures/repairer';

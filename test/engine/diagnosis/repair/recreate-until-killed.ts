@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import { createMonitor } from '../../../../src/features';
 import { Repairer } from '../../../fixtures/repairer';
 import { testLog } from '../../../lab/test-log';

@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';

@@ -3,8 +3,6 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { readProcessLimit } from '../../../../src/core/docker/containers/containers';
-import { LABEL } from '../../../../src/core/docker/labels';
-import { TopologyBusy } from '../../../../src/core/locks/topology-locks';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
@@ -13,6 +11,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer, topologyStructure } from '../../../../src/core/model/topology';
+import { TopologyBusy } from '../../../../src/core/sessions/topology-locks';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { ClientConnections, removeDrillKeys } from '../../../../src/drills/drill/drill-client';
 import { describeDrillOutcome, longestWaitMs } from '../../../../src/drills/drill/drill-result';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';

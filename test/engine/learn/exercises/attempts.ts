@@ -14,12 +14,8 @@ import { observedRole } from '../../../../src/core/model/topology';
 import { joinCommandLine } from '../../../../src/learn/console/command-line';
 import { hasEntrySucceeded } from '../../../../src/learn/console/entry';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
-import {
-  awaitsDiagnosis,
-  findShortcomings,
-  isStepReached,
-} from '../../../../src/learn/exercises/goals/progress';
-import { checkAllMonitor } from '../../../../src/learn/exercises/goals/sentinel-goals';
+import { awaitsDiagnosis, findShortcomings, isStepReached } from '../../../../src/learn/goals/progress';
+import { checkAllMonitor } from '../../../../src/learn/goals/sentinel-goals';
 import { pickOne, randomNumbers } from '../../../lab/random';
 import { MISTAKES, type Pick } from './mistakes';
 import { Student } from './student';

@@ -9,8 +9,8 @@ import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exe
 import { fillPlaceholders, requirePlanNodes } from '../../../../src/learn/exercises/runner/plan-nodes';
 import { checkOpenStep } from '../../../../src/learn/exercises/runner/runner';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
+import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { nextPorts } from '../../../lab/port-blocks';
 import { uniqueName } from '../../../lab/run-record';

@@ -4,8 +4,8 @@ import { intersectSlots } from '../../../../src/core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { observedRole, sentinelViewsOf } from '../../../../src/core/model/topology';
-import { isStepReached } from '../../../../src/learn/exercises/goals/progress';
-import { allotSlots } from '../../../../src/topologies/create/cluster-config';
+import { isStepReached } from '../../../../src/learn/goals/progress';
+import { allotSlots } from '../../../../src/topologies/server-config/cluster-config';
 
 /** Chooses at random. */
 export type Pick = <T>(among: readonly T[]) => T;

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { createVolume, listVolumesWithLabel } from '../../../../src/core/docker/volumes/volumes';
 import { renderMarkdown } from '../../../../src/core/document';
 import type { ExercisePlan } from '../../../../src/core/model/exercise-plan';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { endExercise } from '../../../../src/learn/exercises/exercise';
 import { exercisePlanOf } from '../../../../src/learn/exercises/plan-of';
@@ -25,8 +25,8 @@ import {
 } from '../../../../src/learn/exercises/runner/runner';
 import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
 import { reportExercises } from '../../../../src/learn/report/report-exercises';
-import { proposeTopologyRemoval } from '../../../../src/topologies/create/propose-creation';
-import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
+import { proposeTopologyRemoval } from '../../../../src/topologies/up/propose-creation';
 import { work } from '../../../fixtures/fixture';
 import { removeResults, resultVolumes } from '../../../fixtures/kept-results';
 import { inChinese } from '../../../lab/report-evidence';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { keyCountOf } from '../../../../src/core/model/topology';
-import { findShortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { findShortcomings } from '../../../../src/learn/goals/progress';
 import { Student } from './student';
 
 async function make(me: Student, ...moves: string[]): Promise<void> {

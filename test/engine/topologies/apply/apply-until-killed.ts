@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { createEngineApplication, createMonitor } from '../../../../src/features';
 import { proposeApply } from '../../../../src/topologies/apply/apply';

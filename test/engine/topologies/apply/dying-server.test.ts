@@ -4,7 +4,7 @@ import { Failure } from '../../../../src/core/model/failure';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import type { Text } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { proposeNodeAction } from '../../../../src/topologies/start-stop/propose-node-action';
+import { proposeNodeAction } from '../../../../src/topologies/node-actions/propose-node-action';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { isMaster } from '../../../fixtures/checked-data';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { LossRefused } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import { render } from '../../../../src/core/model/text';
 import { readDifferences } from '../../../../src/topologies/apply/apply';
 import { CannotChangeInPlace } from '../../../../src/topologies/apply/apply-plan';

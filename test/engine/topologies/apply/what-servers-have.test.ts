@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { render, type Text } from '../../../../src/core/model/text';
 import { readDifferences } from '../../../../src/topologies/apply/apply';
-import { proposeClone } from '../../../../src/topologies/backup/propose-clone';
+import { proposeClone } from '../../../../src/topologies/clone/propose-clone';
 import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';

@@ -1,15 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { backupVolumeName, totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
 import { heldContainers, savedVolumes } from '../../../fixtures/backup-remains';
 import { Fixture, node, work } from '../../../fixtures/fixture';

@@ -2,11 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../../src/core/model/backup';
-import {
-  LossRefused,
-  NEVER_ABORTED,
-  type OperationContext,
-} from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
@@ -14,11 +11,11 @@ import { createEngineApplication } from '../../../../src/features';
 import { restoreTopology } from '../../../../src/topologies/backup/backup';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { findDataMasters } from '../../../../src/topologies/backup/data-masters';
-import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
+import { compareKeys } from '../../../../src/topologies/backup/restore/compare-keys';
 import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
 import { readLoadedModules } from '../../../../src/topologies/backup/restore/modules';
-import { compareKeys } from '../../../../src/topologies/backup/restore/overlap';
 import { openRestoreTarget } from '../../../../src/topologies/backup/restore/restore-target';
+import { selectBackup } from '../../../../src/topologies/up/propose-restore';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';

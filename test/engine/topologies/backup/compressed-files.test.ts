@@ -13,7 +13,7 @@ import { requireContainer } from '../../../../src/core/model/topology';
 import { inspectDataFile, measureDataFile } from '../../../../src/topologies/backup/data-file';
 import { findImportData } from '../../../../src/topologies/backup/data-sources';
 import { assertCanDecompress, importData } from '../../../../src/topologies/backup/import-data';
-import { loadSeed } from '../../../../src/topologies/backup/restore/load-seed';
+import { loadSeed } from '../../../../src/topologies/backup/load-seed';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { compress } from './compress';
 

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();

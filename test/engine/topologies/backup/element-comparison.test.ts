@@ -3,11 +3,7 @@ import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
 import type { RedisCommand } from '../../../../src/core/redis/reply';
 import { createKeyComparer } from '../../../../src/topologies/compare-data/compare-keys';
-import {
-  type ConnectedServer,
-  queryInfo,
-  runInDatabase,
-} from '../../../../src/topologies/compare-data/keyspace';
+import { type ConnectedServer, queryInfo, runInDatabase } from '../../../../src/topologies/nodes/keyspace';
 import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { Fixture, node } from '../../../fixtures/fixture';
 

@@ -8,7 +8,7 @@ import { NodeConnection } from '../../../../src/core/redis/connection';
 import type { RedisCommand } from '../../../../src/core/redis/reply';
 import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';

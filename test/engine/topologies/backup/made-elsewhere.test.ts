@@ -4,7 +4,7 @@ import { announcedClientLocation } from '../../../../src/core/model/connection-i
 import { Cancelled } from '../../../../src/core/model/failure';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { setAnnouncedEndpoints } from '../../../../src/topologies/nodes/announce-endpoints';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';

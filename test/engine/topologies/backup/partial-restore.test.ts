@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
 import { masterOf, observedRole, requireContainer } from '../../../../src/core/model/topology';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { work } from '../../../fixtures/fixture';
 import { headOf } from '../../../fixtures/shards';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';

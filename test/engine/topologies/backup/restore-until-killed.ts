@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { render } from '../../../../src/core/model/text';
 import { createMonitor } from '../../../../src/features';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { testLog } from '../../../lab/test-log';
 
 /** A window that crashes: restores a backup into a topology and prints its steps until the test kills it. */

@@ -7,7 +7,7 @@ import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import type { RemovalStrategy } from '../../../../src/topologies/scaling/plan-removal';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();

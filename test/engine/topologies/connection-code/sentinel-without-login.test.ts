@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { parseAclLog } from '../../../../src/core/redis/queries/query-evidence';
+import { parseAclLog } from '../../../../src/core/redis/queries/query-records';
 import { PYTHON } from '../../../fixtures/client-programs';
 import { succeed } from '../../../fixtures/command-line';
 import { node, pollTopology, quickFailover } from '../../../fixtures/fixture';

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
-import { writeNodeLabels } from '../../../../src/core/docker/labels';
 import { Cancelled, errorMessage, Failure } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
+import { writeNodeLabels } from '../../../../src/core/stored/labels';
 import { createMonitor } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readLeasePins } from '../../../../src/core/docker/records/run-pins';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { readLeasePins } from '../../../../src/core/locks/run-lease';
 import { Failure } from '../../../../src/core/model/failure';
 import { createEngineApplication } from '../../../../src/features';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { createTemporaryTopology } from '../../../../src/topologies/temporary/temporary-topology';
+import { createTemporaryTopology } from '../../../../src/topologies/runs/temporary-topology';
 import { savedVolumes } from '../../../fixtures/backup-remains';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 import { Fixture, work } from '../../../fixtures/fixture';

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LABEL } from '../../../../src/core/docker/labels';
+import { LABEL } from '../../../../src/core/stored/labels';
 import { copyImage } from '../../../lab/engines/docker-at';
 import { type IsolatedDocker, startIsolatedDocker } from '../../../lab/engines/isolated-docker';
 import { projectDir } from '../../../lab/paths';

@@ -3,7 +3,7 @@
 import { createApplication } from '../../../../src/cli/core/application';
 import { silentLog } from '../../../../src/core/model/log';
 import { findCreatedTopology } from '../../../../src/core/monitor/known-topologies';
-import { finishInterruptedTopology } from '../../../../src/topologies/create/bring-up';
+import { finishInterruptedTopology } from '../../../../src/topologies/up/bring-up';
 import { work } from '../../../fixtures/fixture';
 
 async function main(name: string): Promise<void> {

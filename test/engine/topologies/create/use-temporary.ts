@@ -2,7 +2,7 @@
 
 import { createApplication } from '../../../../src/cli/core/application';
 import { silentLog } from '../../../../src/core/model/log';
-import { createTemporaryTopology } from '../../../../src/topologies/temporary/temporary-topology';
+import { createTemporaryTopology } from '../../../../src/topologies/runs/temporary-topology';
 import { work } from '../../../fixtures/fixture';
 
 async function main(): Promise<void> {

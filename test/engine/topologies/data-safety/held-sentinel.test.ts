@@ -2,8 +2,8 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { postponeFailover } from '../../../../src/topologies/start-stop/holds';
-import { releaseHolds } from '../../../../src/topologies/start-stop/release-holds';
+import { postponeFailover } from '../../../../src/topologies/holds/holds';
+import { releaseHolds } from '../../../../src/topologies/holds/release-holds';
 import { work } from '../../../fixtures/fixture';
 import { UserProject } from '../../../fixtures/user-project';
 

@@ -4,16 +4,13 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
+import { findLossesOfRestart, findLossesOfStop } from '../../../../src/topologies/start-stop/before-stop';
 import {
   killNodes,
   restartNodes,
   startNodes,
   stopNodes,
 } from '../../../../src/topologies/start-stop/lifecycle';
-import {
-  findLossesOfRestart,
-  findLossesOfStop,
-} from '../../../../src/topologies/start-stop/newest-copy/before-stop';
 import { fillSlot } from '../../../fixtures/fill-slot';
 import { work } from '../../../fixtures/fixture';
 import { headOf, replicasOf } from '../../../fixtures/shards';

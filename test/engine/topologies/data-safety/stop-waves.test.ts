@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
+import { readStartup } from '../../../../src/core/docker/servers/read-startup';
 import { hasProcess } from '../../../../src/core/model/node-presence';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { readStartup } from '../../../../src/core/startup/read-startup';
 import { stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { work } from '../../../fixtures/fixture';
 import { headOf } from '../../../fixtures/shards';

@@ -4,12 +4,14 @@ import { afterAll, expect, test } from 'vitest';
 import { putFiles, readPlainFile } from '../../../../src/core/docker/files/files';
 import { readTakeDownRecords } from '../../../../src/core/docker/records/take-down-records';
 import { allSentinelViews } from '../../../../src/core/model/health/node-health';
-import { LockLost, LossRefused } from '../../../../src/core/model/operation-context';
+import { LockLost } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { masterChosenBySentinels, observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { openDedicatedConnection, type Remark } from '../../../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
+import type { Remark } from '../../../../src/topologies/nodes/remark';
 import { DataNotLoaded } from '../../../../src/topologies/start-stop/confirm-data';
 import {
   killNodes,

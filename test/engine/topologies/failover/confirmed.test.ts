@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { failOverTool } from '../../../../src/api/tools';
+import { failOverTool } from '../../../../src/api/changing-tools';
 import { observedRole } from '../../../../src/core/model/topology';
 import { createEngineApplication } from '../../../../src/features';
 import { failOver } from '../../../../src/topologies/failover/failover';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LossRefused } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { keyCountOf } from '../../../../src/core/model/topology';

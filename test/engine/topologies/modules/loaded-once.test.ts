@@ -5,7 +5,7 @@ import {
   removeContainer,
   stopContainer,
 } from '../../../../src/core/docker/containers/containers';
-import { cloneCreateOptions } from '../../../../src/core/docker/containers/replace-container';
+import { cloneCreateOptions } from '../../../../src/core/docker/servers/replace-container';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';

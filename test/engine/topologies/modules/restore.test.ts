@@ -12,8 +12,8 @@ import { findDataMasters } from '../../../../src/topologies/backup/data-masters'
 import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
 import { resetMaster } from '../../../../src/topologies/backup/restore/module-data';
 import { readLoadedModules } from '../../../../src/topologies/backup/restore/modules';
-import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
 import { openRestoreTarget } from '../../../../src/topologies/backup/restore/restore-target';
+import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { Unavailable } from '../../../lab/unavailable';
 import { loadFunctions } from '../backup/every-kind';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { removeContainer } from '../../../../src/core/docker/containers/containers';
-import { editContainerFile } from '../../../../src/core/docker/containers/start-server';
 import { readContainerFile } from '../../../../src/core/docker/files/files';
+import { editContainerFile } from '../../../../src/core/docker/servers/start-server';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { rebuildTopology } from '../../../../src/topologies/rebuild/rebuild-topology';
 import { AppFixture } from '../../../fixtures/app-fixture';

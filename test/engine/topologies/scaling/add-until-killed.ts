@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import { render } from '../../../../src/core/model/text';
 import { createMonitor } from '../../../../src/features';
 import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';

@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { formatFailure } from '../../../../src/core/model/failure';
-import { LossRefused, type OperationContext } from '../../../../src/core/model/operation-context';
+import type { OperationContext } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { readMemory } from '../../../../src/topologies/nodes/node-state';
+import { readMemory } from '../../../../src/topologies/nodes/read-memory';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';

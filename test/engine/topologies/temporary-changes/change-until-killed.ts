@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { createMonitor } from '../../../../src/features';
 import { withReadAccess } from '../../../../src/topologies/compare-data/compare-contents';

@@ -5,21 +5,21 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { killContainer, startContainer } from '../../../../src/core/docker/containers/containers';
 import { removeUnstartedHelpersOfVolume } from '../../../../src/core/docker/containers/helper-container';
 import { readContainerFile } from '../../../../src/core/docker/files/files';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { readChangeNotes } from '../../../../src/core/docker/records/change-notes';
 import {
   createVolume,
   listVolumesWithLabel,
   removeVolume,
 } from '../../../../src/core/docker/volumes/volumes';
-import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
 import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
 import { ignoreErrors, isFailure } from '../../../../src/core/model/failure';
 import type { ChangeNote } from '../../../../src/core/model/observed/change-note';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { createLoaderUser, lockoutCommands } from '../../../../src/topologies/backup/lockout/lockout';
+import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
+import { LABEL } from '../../../../src/core/stored/labels';
+import { createLoaderUser, lockoutCommands } from '../../../../src/topologies/lockout/lockout';
 import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
 import { cli, start, succeed } from '../../../fixtures/command-line';
 import { node } from '../../../fixtures/fixture';

@@ -3,7 +3,7 @@ import { connect } from 'node:tls';
 import { afterAll, expect, test } from 'vitest';
 import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { tlsFiles } from '../../../../src/topologies/create/tls';
+import { tlsFiles } from '../../../../src/topologies/server-config/tls';
 import { loadAuthority } from '../../../../src/topologies/tls/authority';
 import { Fixture } from '../../../fixtures/fixture';
 import { Repairer } from '../../../fixtures/repairer';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { ProjectLint } from '../../../../src/compose/lint/lint-project';
 import { silentLog } from '../../../../src/core/model/log';
 import { render, text } from '../../../../src/core/model/text';
-import { RunningProject } from '../../../../src/ui/compose/checked-project';
+import { RunningProject } from '../../../../src/ui/compose/running-project';
 import { changedLineNear, type TextPosition, textChanges } from '../../../../src/ui/compose/text-changes';
 import { nextStart } from '../project';
 import { Folder } from './folder';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { ActivityLog } from '../../../../src/core/activity/timeline';
-import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/timeline-event';
 import { observed } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { sentinelActivityEvent } from '../../../../src/core/activity/sentinel-events';
 import { ActivityLog } from '../../../../src/core/activity/timeline';
-import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/timeline-event';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observed, sentinel, topology } from '../../../fixtures/offline/observed';

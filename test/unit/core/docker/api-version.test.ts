@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine, pingEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine, pingEngine } from '../../../../src/core/docker/connect-engine';
 import { forceRemoveOnPodman } from '../../../../src/core/docker/connection/podman';
 
 /** A connected engine that offers this version of the API, and the paths that it is asked for. */

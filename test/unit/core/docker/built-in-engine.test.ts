@@ -8,7 +8,7 @@ import {
   builtInSocket,
   startBuiltInEngine,
   stopBuiltInEngine,
-} from '../../../../src/core/docker/connection/built-in-engine';
+} from '../../../../src/core/docker/built-in-engine';
 
 test('an engine that cannot be started says why in its own words', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'engine-'));

@@ -1,10 +1,7 @@
 import type Dockerode from 'dockerode';
 import { describe, expect, it } from 'vitest';
-import {
-  cloneCreateOptions,
-  replaceContainer,
-} from '../../../../src/core/docker/containers/replace-container';
 import type { Engine } from '../../../../src/core/docker/engine';
+import { cloneCreateOptions, replaceContainer } from '../../../../src/core/docker/servers/replace-container';
 import { moduleCleanupEntryPoint } from '../../../../src/core/model/config/bundled-modules';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 

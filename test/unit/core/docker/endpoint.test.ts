@@ -5,13 +5,9 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { builtInFolder, builtInSocket } from '../../../../src/core/docker/connection/built-in-engine';
-import { listDockerContexts } from '../../../../src/core/docker/connection/contexts';
-import {
-  type EndpointInput,
-  isSameEndpoint,
-  resolveEndpoint,
-} from '../../../../src/core/docker/connection/endpoint';
+import { builtInFolder, builtInSocket } from '../../../../src/core/docker/built-in-engine';
+import { listDockerContexts } from '../../../../src/core/docker/contexts';
+import { type EndpointInput, isSameEndpoint, resolveEndpoint } from '../../../../src/core/docker/endpoint';
 
 let home: string;
 const servers: Server[] = [];

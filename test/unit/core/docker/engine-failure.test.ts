@@ -4,9 +4,10 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { connectEngine, pingEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine, pingEngine } from '../../../../src/core/docker/connect-engine';
 import { removeContainer, startContainer } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
+import { listHeldPorts } from '../../../../src/core/docker/containers/port-holders';
 import type { Engine } from '../../../../src/core/docker/engine';
 import {
   connectionProblemOf,
@@ -16,7 +17,6 @@ import {
 } from '../../../../src/core/docker/engine-errors';
 import { watchEvents } from '../../../../src/core/docker/events';
 import { pullImage } from '../../../../src/core/docker/images/pull-image';
-import { listHeldPorts } from '../../../../src/core/docker/networks/port-holders';
 import { removeVolume } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
-import type { EngineEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import type { EngineEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { writeNodeLabels } from '../../../../src/core/docker/labels';
+import { writeNodeLabels } from '../../../../src/core/stored/labels';
 
 /** What machines of a Swarm say about it. Each has a container and a volume of its name, of the same topology. The real one takes seconds to notice that a machine is gone. */
 export class FakeSwarm {

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { FramedInput, withFramedInput } from '../../../../src/core/docker/exec/exec-streams';
+import { FramedInput, withFramedInput } from '../../../../src/core/docker/exec/framed-input';
 
 /** Runs a script with a standard input that is never closed. */
 function start(script: string) {

@@ -4,19 +4,19 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import {
   listAllContainers,
   listTopologyContainers,
 } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
+import { readLeasePins } from '../../../../src/core/docker/records/run-pins';
 import {
   LABEL,
   type NodeLabels,
   withoutInheritedLabels,
   writeNodeLabels,
-} from '../../../../src/core/docker/labels';
-import { readLeasePins } from '../../../../src/core/locks/run-lease';
+} from '../../../../src/core/stored/labels';
 
 const node: NodeLabels = {
   topology: 'd3b07384-d9a0-4c9b-8f3e-000000000001',

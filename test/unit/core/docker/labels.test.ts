@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { LABEL, type NodeLabels, readNodeLabels, writeNodeLabels } from '../../../../src/core/docker/labels';
 import { defaultSpec } from '../../../../src/core/model/spec';
+import { LABEL, type NodeLabels, readNodeLabels, writeNodeLabels } from '../../../../src/core/stored/labels';
 
 const node: NodeLabels = {
   topology: 't1',

@@ -16,8 +16,8 @@ import {
   type ProxyAgentParams,
 } from '@vscode/proxy-agent';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine, pingEngine } from '../../../../src/core/docker/connection/connect-engine';
-import type { TlsFiles } from '../../../../src/core/docker/connection/contexts';
+import { connectEngine, pingEngine } from '../../../../src/core/docker/connect-engine';
+import type { TlsFiles } from '../../../../src/core/docker/contexts';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { type Certificates, makeCertificates } from '../../../lab/engines/certificates';

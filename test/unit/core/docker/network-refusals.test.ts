@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import { allowsFixedAddress } from '../../../../src/core/docker/containers/helper-container';
 import { connectNetwork, createTopologyNetwork } from '../../../../src/core/docker/networks/networks';
 

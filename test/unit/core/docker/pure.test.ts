@@ -6,8 +6,8 @@ import { parseContainerRow } from '../../../../src/core/docker/containers/contai
 import { runWithTimeout, TimedOut } from '../../../../src/core/docker/engine';
 import { parseEngineEvent } from '../../../../src/core/docker/events';
 import { tunnelScript } from '../../../../src/core/docker/exec/exec';
-import { LABEL } from '../../../../src/core/docker/labels';
-import { subnetAddresses } from '../../../../src/core/model/addresses/addresses';
+import { subnetAddresses } from '../../../../src/core/model/addresses/subnets';
+import { LABEL } from '../../../../src/core/stored/labels';
 
 test('addresses leave out the network, the gateway and the broadcast', () => {
   const at = subnetAddresses('172.18.0.0/16', '172.18.0.1');

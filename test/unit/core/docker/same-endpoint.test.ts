@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { EngineEndpoint } from '../../../../src/core/docker/connection/endpoint';
-import { isSameEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import type { EngineEndpoint } from '../../../../src/core/docker/endpoint';
+import { isSameEndpoint } from '../../../../src/core/docker/endpoint';
 
 const at: EngineEndpoint = { id: 'tcp://a:2376', name: 'a', host: 'tcp://a:2376', source: 'currentContext' };
 const withKey = (key: string): EngineEndpoint => ({ ...at, tls: { key: Buffer.from(key) } });

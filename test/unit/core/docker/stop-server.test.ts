@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { stopServerContainer } from '../../../../src/core/docker/containers/stop-server';
 import type { Engine } from '../../../../src/core/docker/engine';
+import { stopServerContainer } from '../../../../src/core/docker/servers/stop-server';
 
 const YEAR = 365 * 24 * 3600;
 

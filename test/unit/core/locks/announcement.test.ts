@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readAnnouncement } from '../../../../src/core/locks/work-lease';
+import { readAnnouncement } from '../../../../src/core/locks/announcement';
 import { text } from '../../../../src/core/model/text';
 
 const doing = text('Restarting {0}', 'n0');

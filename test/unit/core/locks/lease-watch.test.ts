@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { LeaseWatch } from '../../../../src/core/locks/lease-watch';
+import { LABEL } from '../../../../src/core/stored/labels';
 
 const NOW = 1_000_000_000;
 

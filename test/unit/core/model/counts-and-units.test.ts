@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { describeWrites, formatDuration } from '../../../../src/core/model/format';
+import { formatDuration } from '../../../../src/core/model/format';
 import { render, text } from '../../../../src/core/model/text';
+import { describeWrites } from '../../../../src/core/model/write-count';
 
 const chinese: Record<string, string> = JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8'));
 

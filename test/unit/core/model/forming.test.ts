@@ -8,7 +8,7 @@ import {
   type NodesConfLine,
   newClusterLines,
   nodesConfText,
-} from '../../../../src/topologies/create/cluster-config';
+} from '../../../../src/topologies/server-config/cluster-config';
 
 const spec = (change: Partial<ClusterSpec> = {}): ClusterSpec => ({
   ...(defaultSpec('cluster', 'c', 'redis:8.0') as ClusterSpec),

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { render } from '../../../../src/core/model/text';
 import {
   findStartupError,
   hasLoggedFatalError,
   hasRejectedSnapshot,
   snapshotLoadFailure,
-} from '../../../../src/core/model/rdb/load-failure';
-import { render } from '../../../../src/core/model/text';
+} from '../../../../src/topologies/nodes/load-failure';
 
 const logged = (...entries: string[]): string =>
   entries.map((entry) => `1:M 28 Dec 2026 07:00:00.000 ${entry}\n`).join('');

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import * as causes from '../../../../src/core/logs/log-causes';
-import { parseLog } from '../../../../src/core/logs/parse-log';
 import { MASK, maskSecrets } from '../../../../src/core/model/mask';
-import { findStartupError } from '../../../../src/core/model/rdb/load-failure';
+import { parseLog } from '../../../../src/core/model/parse/parse-log';
+import * as causes from '../../../../src/diagnosis/logs/log-causes';
+import { findStartupError } from '../../../../src/topologies/nodes/load-failure';
 
 // Nothing is timed here: at this length, quadratic work exceeds any test's time limit, and linear work is quick.
 const LENGTH = 300_000;

@@ -7,7 +7,7 @@ import {
   NOTHING_CHANGED,
   nothingChanged,
 } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import { type Text, text } from '../../../../src/core/model/text';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 import { templateCalls } from '../../project/manifest/templates';

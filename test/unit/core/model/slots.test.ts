@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { slotRangesWhere } from '../../../../src/core/model/slot-ranges';
 import { findKeyInSlots, keySlot } from '../../../../src/core/model/slots/key-slot';
-import { allotSlots } from '../../../../src/topologies/create/cluster-config';
+import { allotSlots } from '../../../../src/topologies/server-config/cluster-config';
 
 describe('allotSlots', () => {
   test('three masters get what redis-cli gives them', () => {

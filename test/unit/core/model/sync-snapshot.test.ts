@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isLeftBySync } from '../../../../src/core/model/rdb/sync-snapshot';
+import { isLeftBySync } from '../../../../src/topologies/data-files/sync-snapshot';
 
 function snapshot(time: string): Buffer {
   const seconds = Buffer.alloc(4);

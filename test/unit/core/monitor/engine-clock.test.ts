@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'vitest';
-import { writeNodeLabels } from '../../../../src/core/docker/labels';
 import { silentLog } from '../../../../src/core/model/log';
+import { writeNodeLabels } from '../../../../src/core/stored/labels';
 import { createMonitor } from '../../../../src/features';
 
 const MINUTE_MS = 60_000;

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
-import { findSession, findTopology } from '../../../../src/core/monitor/lookup';
+import type { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
+import { findSession, findTopology } from '../../../../src/core/sessions/lookup';
 import { on, put, sessionsWith as unreachable } from '../../../fixtures/offline/unreachable-sessions';
 
 const made: EngineSessions[] = [];

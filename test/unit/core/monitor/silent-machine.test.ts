@@ -4,8 +4,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
 import { ConnectionPool, type NodeConnection } from '../../../../src/core/redis/connection';
+import { LookupStalls } from '../../../../src/core/redis/lookup-stalls';
 import { NoReply } from '../../../../src/core/redis/reply';
-import { LookupStalls } from '../../../../src/core/redis/stalls';
 import { createMonitor } from '../../../../src/features';
 import { FakeSwarm } from '../docker/fake-swarm';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { serverTarget } from '../../../../src/core/monitor/server-target';
 import { openClient } from '../../../../src/core/redis/open-client';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { hasDnsQuery } from '../../../../src/core/docker/networks/name-lookups';
 import type { ReplicaFacts } from '../../../../src/core/model/snapshot';
-import { LookupStalls } from '../../../../src/core/redis/stalls';
+import { LookupStalls } from '../../../../src/core/redis/lookup-stalls';
 import { replicaWith } from '../../../fixtures/offline/broken';
 
 const socket = (local: string, remote: string): string => `  12: ${local} ${remote} 07 00000000:00000000\n`;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Startup } from '../../../../src/core/startup/read-startup';
+import type { Startup } from '../../../../src/core/docker/servers/read-startup';
 import { DiscoveredContainer } from '../../../../src/diagnosis/discovery/discovered-container';
 import { row } from './servers';
 

@@ -3,9 +3,9 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import type { Engine } from '../../../../src/core/docker/engine';
+import type { Startup } from '../../../../src/core/docker/servers/read-startup';
 import { silentLog } from '../../../../src/core/model/log';
 import { ConnectionPool, NodeConnection } from '../../../../src/core/redis/connection';
-import type { Startup } from '../../../../src/core/startup/read-startup';
 import { DiscoveredContainer } from '../../../../src/diagnosis/discovery/discovered-container';
 import {
   DiscoveryProbes,

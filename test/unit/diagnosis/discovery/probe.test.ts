@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { type ProbeVerdict, probeServer } from '../../../../src/core/redis/queries/probe';
+import { type ProbeVerdict, probeServer } from '../../../../src/diagnosis/discovery/probe';
 import { replyLikeRedis } from './servers';
 
 let server: Server | undefined;

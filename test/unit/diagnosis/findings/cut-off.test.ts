@@ -4,8 +4,8 @@ import { outageOf } from '../../../../src/core/model/health/outage';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
   answering,
   changed,

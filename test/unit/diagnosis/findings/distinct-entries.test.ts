@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseClusterView } from '../../../../src/core/model/parse/cluster-nodes';
-import {
-  type ClusterMember,
-  distinctPeerEntries,
-} from '../../../../src/diagnosis/findings/cluster/cluster-views';
+import { type ClusterMember, distinctPeerEntries } from '../../../../src/diagnosis/cluster-views';
 import { observed } from '../../../fixtures/offline/observed';
 
 /** A member of a cluster of the nodes a, b and c, which may have lost its link to one of them. */

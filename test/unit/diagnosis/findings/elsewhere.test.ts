@@ -4,7 +4,7 @@ import { topologyHealth } from '../../../../src/core/model/health/topology-healt
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { topologyStructure } from '../../../../src/core/model/topology';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { slotRunsOf } from '../../../../webview-ui/slots/owners';
 import type { PageScene } from '../../../../webview-ui/state/scene';
 import {

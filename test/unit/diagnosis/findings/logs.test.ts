@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { FATAL_MESSAGES, findKnownMessage } from '../../../../src/core/logs/known-messages';
+import { MAX_LOG_LINES, MAX_MESSAGE_LENGTH, parseLog } from '../../../../src/core/model/parse/parse-log';
+import { FATAL_MESSAGES, findKnownMessage } from '../../../../src/diagnosis/logs/known-messages';
 import {
   findFatalLine,
   findLastFatalLine,
   findLinkErrorLine,
   findUnresolvedNames,
-} from '../../../../src/core/logs/log-causes';
-import { MAX_LOG_LINES, MAX_MESSAGE_LENGTH, parseLog } from '../../../../src/core/logs/parse-log';
+} from '../../../../src/diagnosis/logs/log-causes';
 import { pickOne, randomNumbers } from '../../../lab/random';
 
 const TIME = '03 Mar 2025 10:00:00.000';

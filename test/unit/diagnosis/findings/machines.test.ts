@@ -4,8 +4,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import { assertStable } from '../../../../src/topologies/apply/plan-apply';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { additionObstacle } from '../../../../src/topologies/scaling/plan-addition';

@@ -4,8 +4,8 @@ import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { modulesTwice } from '../../../../src/diagnosis/findings/containers/containers';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import { changed, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
 
 const modules: ModulesEvidence = {

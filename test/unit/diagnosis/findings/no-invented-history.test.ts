@@ -8,7 +8,7 @@ import type {
   TopologySnapshot,
 } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import {
   answering,
   changed,

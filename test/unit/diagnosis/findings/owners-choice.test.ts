@@ -5,8 +5,8 @@ import { findingToRepair } from '../../../../src/core/model/rules/rule';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
-import { findingsToRepair } from '../../../../src/diagnosis/repair/plans/rounds';
 import { choiceRemarks } from '../../../../src/diagnosis/repair/preview-repairs';
+import { findingsToRepair } from '../../../../src/diagnosis/repair-plans/rounds';
 import {
   changed,
   cluster,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseLog } from '../../../../src/core/logs/parse-log';
 import type { NodeEvidence, ObservedSettings } from '../../../../src/core/model/observed/evidence';
+import { parseLog } from '../../../../src/core/model/parse/parse-log';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import {

@@ -6,7 +6,7 @@ import {
   clusterMembersIn,
   slotClaims,
   slotsWhere,
-} from '../../../../src/diagnosis/findings/cluster/cluster-views';
+} from '../../../../src/diagnosis/cluster-views';
 import { cluster } from '../../../fixtures/offline/broken';
 
 const LAST = 16_383;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { StrandedKeys } from '../../../../src/core/model/observed/evidence';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import {
   type ClusterChange,
   changed,

@@ -1,8 +1,8 @@
 // Changes to the recorded replies of `sidecars`, in which cache-0 is master of cache-1 and cache-2.
 import { expect, test } from 'vitest';
-import { findLastFatalLine } from '../../../../src/core/logs/log-causes';
-import { parseLog } from '../../../../src/core/logs/parse-log';
+import { parseLog } from '../../../../src/core/model/parse/parse-log';
 import type { ApiPod, ApiService } from '../../../../src/diagnosis/kubernetes/api-types';
+import { findLastFatalLine } from '../../../../src/diagnosis/logs/log-causes';
 import { diagnose, recording } from './diagnose-recording';
 
 const NAME = 'statefulset.kubernetes.io/pod-name';

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { sourceCan } from '../../../../src/core/model/sources';
 import type { ApiContainer, ApiPod } from '../../../../src/diagnosis/kubernetes/api-types';
 import { serverCandidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
-import { parseLabelSelector } from '../../../../src/diagnosis/kubernetes/pod-list';
 import { findPodPasswords, passwordSecretNamesOf } from '../../../../src/diagnosis/kubernetes/secret-sources';
+import { parseLabelSelector } from '../../../../src/diagnosis/kubernetes/selector';
 
 const pod = (spec: ApiPod['spec']): ApiPod => ({ metadata: { name: 'p', uid: 'u' }, spec });
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import type { SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { checkRepair } from '../../../../src/diagnosis/repair/await-effect';
+import { checkRepair } from '../../../../src/diagnosis/repair/check-repair';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
 const before = topology('replication', [observed(0, master()), observed(1, replica(0))]);

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, OpenSlot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import type { RepairPlanResult } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
-import type { KeyCounts } from '../../../../src/diagnosis/repair/plans/settle-slots';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import type { RepairPlanResult } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
+import type { KeyCounts } from '../../../../src/diagnosis/repair-plans/settle-slots';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 type Owners = Record<string, SlotRange[]>;

@@ -4,8 +4,8 @@ import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { otherNodesInContainer } from '../../../../src/core/model/topology';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import type { RepairPlanResult } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import type { RepairPlanResult } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import {
   changed,
   cluster,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { createsOnlyMasters } from '../../../../src/diagnosis/repair/plans/create-cluster';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
+import { createsOnlyMasters } from '../../../../src/diagnosis/repair-plans/create-cluster';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { cluster, clusterPeer, evidence } from '../../../fixtures/offline/broken';
 import { master } from '../../../fixtures/offline/observed';
 

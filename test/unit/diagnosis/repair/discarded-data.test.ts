@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeAnswer, NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
 function having(keys: number, answer: NodeAnswer, facts: object = {}): NodeAnswer {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Finding } from '../../../../src/core/model/rules/rule';
-import { findingIdOf, findingName } from '../../../../src/diagnosis/repair/plans/finding-name';
+import { findingIdOf, findingName } from '../../../../src/diagnosis/repair-plans/finding-name';
 
 const finding = (id: string, ...nodes: string[]) =>
   ({ id, nodes }) as Pick<Finding, 'id' | 'nodes'> as Finding;

@@ -3,8 +3,8 @@ import type { ContainerEvidence } from '../../../../src/core/model/observed/evid
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { lastingEdits } from '../../../../src/diagnosis/repair/plans/lasting-edits';
-import { createRepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { lastingEdits } from '../../../../src/diagnosis/repair-plans/lasting-edits';
+import { createRepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { LEFT_OUT, SETUPS } from '../../../engine/diagnosis/repair/lasting/setups';
 import { inContainer, watched } from '../../../fixtures/offline/broken';

@@ -4,7 +4,7 @@ import {
   chooseLogin,
   chooseSentinelLogin,
   type LoginFacts,
-} from '../../../../src/diagnosis/repair/plans/choose-login';
+} from '../../../../src/diagnosis/repair-plans/choose-login';
 
 test.each([
   ['under its old name', 'SLAVEOF a 1\n# end\n', 'replicaof', 'b 2', 'replicaof b 2\n# end\n'],

@@ -1,13 +1,10 @@
 import { expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
-import { plannedSettings } from '../../../../src/diagnosis/repair/plans/planned-settings';
-import { createRepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { PASSWORD_PLACEHOLDER } from '../../../../src/diagnosis/repair/plans/repair-step';
-import {
-  nodeRef,
-  REWRITE_COMMAND,
-  type RedisCommand,
-} from '../../../../src/topologies/failover/failover-plan';
+import { plannedSettings } from '../../../../src/diagnosis/repair-plans/planned-settings';
+import { createRepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import { PASSWORD_PLACEHOLDER } from '../../../../src/diagnosis/repair-plans/repair-step';
+import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
+import { REWRITE_COMMAND, type RedisCommand } from '../../../../src/topologies/nodes/commands';
 import { observed, replica } from '../../../fixtures/offline/observed';
 
 function settingsOf(...commands: RedisCommand[]) {

@@ -2,15 +2,15 @@ import { expect, test } from 'vitest';
 import { adviceRemedy, type Repair, repairRemedy } from '../../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
-import { createRepairPlan, type RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import type { RepairStep } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { createRepairPlan, type RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import type { RepairStep } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
   findingsFingerprint,
   findingsToRepair,
   findNewRisk,
   mergeRepairs,
   repairMergeKey,
-} from '../../../../src/diagnosis/repair/plans/rounds';
+} from '../../../../src/diagnosis/repair-plans/rounds';
 
 const node = { id: 't/a', name: 'a', ip: '10.0.0.2', port: 6379 };
 const command: RepairStep = { kind: 'command', what: text('set'), node, commands: [] };

@@ -6,12 +6,12 @@ import { type Repair, repairRemedy } from '../../../../src/core/model/rules/reme
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
 import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
-import * as checks from '../../../../src/diagnosis/repair/await-effect';
-import { createRepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import type { RepairStep } from '../../../../src/diagnosis/repair/plans/repair-step';
+import * as checks from '../../../../src/diagnosis/repair/check-repair';
 import * as preparation from '../../../../src/diagnosis/repair/prepare-repair';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import * as repairs from '../../../../src/diagnosis/repair/run-repair';
+import { createRepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import type { RepairStep } from '../../../../src/diagnosis/repair-plans/repair-step';
 import { createEngineApplication } from '../../../../src/features';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
 import * as operations from '../../../../src/topologies/run-operation';

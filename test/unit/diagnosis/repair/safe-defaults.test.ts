@@ -5,15 +5,15 @@ import type { TopologySnapshot, UnreachableReason } from '../../../../src/core/m
 import { render, text } from '../../../../src/core/model/text';
 import type { ConfigSource } from '../../../../src/core/startup/container';
 import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
-import { lastingEdits } from '../../../../src/diagnosis/repair/plans/lasting-edits';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import type { RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { lastingEdits } from '../../../../src/diagnosis/repair-plans/lasting-edits';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import type { RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
   chooseStrategy,
   type StrategyChoice,
   StrategyNeeded,
-} from '../../../../src/diagnosis/repair/plans/strategy';
+} from '../../../../src/diagnosis/repair-plans/strategy';
 import {
   answering,
   changed,

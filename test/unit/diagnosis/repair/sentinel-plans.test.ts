@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot, SentinelView } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import type { RepairPlanResult } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
-import { rewriteSentinelFile } from '../../../../src/diagnosis/repair/plans/sentinels';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import type { RepairPlanResult } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
+import { rewriteSentinelFile } from '../../../../src/diagnosis/repair-plans/sentinels';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
 const lines = (planned: RepairPlanResult): string[] =>

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { distributeSlots } from '../../../../src/diagnosis/repair/plans/slots';
+import { distributeSlots } from '../../../../src/diagnosis/repair-plans/slots';
 
 /** Numbers that look random and are the same each time. */
 function* numbers(seed: number): Generator<number> {

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { recheckAfterRepair, repairSettleTimeMs } from '../../../../src/diagnosis/findings/repairs/remaining';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { plansIn } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import { plansIn } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { changed, sentinelSays, watched } from '../../../fixtures/offline/broken';
 
 const REPLICAS = [1, 2].map((n) => ({

@@ -5,7 +5,7 @@ import { parseInfo } from '../../../../src/core/model/parse/info';
 import { flatReplyToMap, parseSentinelView } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import type { InspectedContainer } from '../../../../src/diagnosis/evidence/container-evidence';
+import type { InspectedContainer } from '../../../../src/diagnosis/evidence/mounts';
 import type { NodeDetails, ServerDetails } from '../../../../src/diagnosis/reports/node-report';
 import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
 import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { sliceArgs } from '../../../../src/core/model/slots/key-positions';
-import { MonitorParser } from '../../../../src/core/redis/command-feed';
+import { MonitorParser } from '../../../../src/drills/programs/monitor-parser';
 
 const CLIENT = `id=7 addr=h:1 flags=N name=${'n'.repeat(80)}\n`;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { composeHint } from '../../../../src/cli/drills/compose-hint';
-import { withSpringVariables } from '../../../../src/cli/topologies/run/spring-variables';
+import { withSpringVariables } from '../../../../src/cli/user-program/spring-variables';
 import { silentLog } from '../../../../src/core/model/log';
 import { render } from '../../../../src/core/model/text';
 import { connectionHint } from '../../../../src/drills/drill/with-programs/connection-hint';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
-import { isProgramImpact } from '../../../../src/core/stored/activity';
+import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import { latestFaultEnd } from '../../../../src/drills/drill/deadline';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';

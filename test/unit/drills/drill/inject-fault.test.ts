@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
+import { connectEngine } from '../../../../src/core/docker/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
 import type { DrillRecord } from '../../../../src/core/model/observed/interrupted-drill';
 import { LockLost, NEVER_ABORTED, type OperationContext } from '../../../../src/core/model/operation-context';
@@ -12,8 +12,8 @@ import { text } from '../../../../src/core/model/text';
 import type { Provisioner } from '../../../../src/core/monitor/roles';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { ConnectionLost, ServerError } from '../../../../src/core/redis/reply';
+import { beginFault, continueFault } from '../../../../src/drills/drill/inject-fault';
 import type { DrillPlan } from '../../../../src/drills/drill/plan-drill';
-import { beginFault, continueFault } from '../../../../src/drills/faults/inject-fault';
 import { offlineMonitor } from '../../../fixtures/offline/offline-monitor';
 
 /** An engine that keeps a container's process limit, and a server that cannot fork at a limit of one. */

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { TopologyBusy } from '../../../../src/core/locks/topology-locks';
 import { text } from '../../../../src/core/model/text';
+import { TopologyBusy } from '../../../../src/core/sessions/topology-locks';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { undoInterruptedDrills } from '../../../../src/ui/drills/drill';
 import { notices } from '../../../fixtures/offline/fake-vscode';

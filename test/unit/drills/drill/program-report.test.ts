@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { plainDrill, programImpactLines } from '../../../../src/cli/drills/client-report';
+import { programImpactLines } from '../../../../src/cli/core/client-report';
+import { plainDrill } from '../../../../src/cli/core/plain-drill';
 import {
   drillExpectationsOf,
   junitReport,

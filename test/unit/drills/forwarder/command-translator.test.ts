@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
-import { CommandTranslator } from '../../../../src/drills/forwarder/translate-addresses';
+import { CommandTranslator } from '../../../../src/drills/forwarder/translators';
 
 function encode(line: string): string {
   const words = line.split(' ');

@@ -6,9 +6,9 @@ import { buffer } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { dialTcp } from '../../../../src/core/redis/dial';
+import type { ConnectionListener } from '../../../../src/drills/forwarder/exchange';
 import { ForwardedConnection } from '../../../../src/drills/forwarder/forwarded-connection';
 import { Forwarder } from '../../../../src/drills/forwarder/forwarder';
-import type { ConnectionListener } from '../../../../src/drills/programs/exchange';
 
 const listenerOf = (heard: string[]): ConnectionListener => ({
   onCommand: ({ name }) => heard.push(name),

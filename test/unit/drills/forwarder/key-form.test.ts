@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
-import { hasKeyForm, keyFormOf } from '../../../../src/drills/programs/forwarded/pattern-trackers';
+import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
+import { hasKeyForm, keyFormOf } from '../../../../src/drills/programs/work/pattern-trackers';
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });
 

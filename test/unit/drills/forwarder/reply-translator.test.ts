@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
-import { ReplyTranslator } from '../../../../src/drills/forwarder/translate-addresses';
+import { ReplyTranslator } from '../../../../src/drills/forwarder/translators';
 
 type Reply = string | number | readonly Reply[];
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plainPrograms } from '../../../../src/cli/drills/client-report';
+import { plainPrograms } from '../../../../src/cli/core/plain-drill';
 import { adviceForPrograms } from '../../../../src/drills/programs/advice/program-advice';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 

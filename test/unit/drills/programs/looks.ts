@@ -1,11 +1,11 @@
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { CommandCount, ListedClient } from '../../../../src/core/model/parse/client-list';
-import type { DroppedWrites } from '../../../../src/drills/programs/forwarded/dropped-writes';
 import { type JudgedPeriod, judgeProgram } from '../../../../src/drills/programs/judge';
 import { compareImpactsWorstFirst } from '../../../../src/drills/programs/program-impact';
 import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
 import { sampledEvidence } from '../../../../src/drills/programs/sampled/sampled-evidence';
 import type { ObservationPeriod } from '../../../../src/drills/programs/sampled/sampled-workloads';
+import type { DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
 
 export const AT = 1_000_000;
 

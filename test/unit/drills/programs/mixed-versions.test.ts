@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { type ListedClient, parseClientList } from '../../../../src/core/model/parse/client-list';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
-import type { DroppedWrites } from '../../../../src/drills/programs/forwarded/dropped-writes';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import type { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
+import type { DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
 type Listed = Partial<ListedClient>;

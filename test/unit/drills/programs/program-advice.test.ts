@@ -3,14 +3,14 @@ import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
 import { connectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
-import { markStillRunning } from '../../../../src/drills/drill/with-programs/program-figures';
+import { markStillRunning } from '../../../../src/drills/drill/with-programs/program-run';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
 import {
   adviceForPrograms,
   adviceForProgram as allAdviceFor,
 } from '../../../../src/drills/programs/advice/program-advice';
-import { commandPattern } from '../../../../src/drills/programs/forwarded/pattern-trackers';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
+import { commandPattern } from '../../../../src/drills/programs/work/pattern-trackers';
 import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { IOREDIS_REOPEN } from '../../../../src/topologies/connection-code/libraries/client-libraries';
 import {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { isProgramClient, OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
-import { isProgramImpact } from '../../../../src/core/stored/activity';
+import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import { adviceForPrograms } from '../../../../src/drills/programs/advice/program-advice';
 import { programName, programRow } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';

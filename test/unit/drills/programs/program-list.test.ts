@@ -1,6 +1,6 @@
 import { setImmediate as answered } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { silentLog } from '../../../../src/core/model/log';
 import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { ProgramList } from '../../../../src/drills/programs/connected-programs';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
-import { withRateLimit } from '../../../../src/drills/drill/with-programs/drill-program';
+import { withRateLimit } from '../../../../src/drills/drill/drill-program';
 import { endsRateLimited } from '../../../../src/drills/drill/with-programs/request-load';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';

@@ -3,14 +3,14 @@ import type { ListedClient } from '../../../../src/core/model/parse/client-list'
 import { parseWriteCommands } from '../../../../src/core/model/parse/command-flags';
 import { withoutArguments } from '../../../../src/core/model/parse/monitor';
 import { render } from '../../../../src/core/model/text';
-import { MonitorParser } from '../../../../src/core/redis/command-feed';
-import { isProgramImpact } from '../../../../src/core/stored/activity';
+import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
-import { type DroppedWrites, WriteTally } from '../../../../src/drills/programs/forwarded/dropped-writes';
+import { MonitorParser } from '../../../../src/drills/programs/monitor-parser';
 import { programIdentityOf } from '../../../../src/drills/programs/program-identity';
 import { programRow, programVerdict } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import { worksSteadily } from '../../../../src/drills/programs/sampled/sampled-evidence';
+import { type DroppedWrites, WriteTally } from '../../../../src/drills/programs/work/dropped-writes';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
 const working = (ms: number, ...clients: Partial<ListedClient>[]): Moment => ({

@@ -12,7 +12,7 @@ import {
 import type { RequestSummary } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
 import { formatClusterRunCommand } from '../../../../src/drills/cluster-check/cluster-check-report';
-import { describeRequests } from '../../../../src/drills/drill/with-programs/program-figures';
+import { describeRequests } from '../../../../src/drills/drill/with-programs/program-run';
 import {
   failedUntil,
   RequestLoad,

@@ -3,8 +3,8 @@
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { ListedClient } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
+import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
 import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
-import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
   endFaultForPrograms,
@@ -13,9 +13,9 @@ import {
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
 import { judgeProgram } from '../../../../src/drills/programs/judge';
 import { programSummary, programVerdict } from '../../../../src/drills/programs/program-impact';
-import type { ExecutedCommand } from '../../../../src/drills/programs/sampled/node-sample';
 import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
 import { sampledEvidence } from '../../../../src/drills/programs/sampled/sampled-evidence';
+import type { ExecutedCommand } from '../../../../src/drills/programs/work/node-sample';
 import { client } from './looks';
 
 /** The master `old` fails, `new` takes over, and the fault is undone. ms */

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { isProgramImpact } from '../../../../src/core/stored/activity';
-import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/programs/exchange';
+import { isProgramImpact } from '../../../../src/core/stored/program-reports';
+import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/forwarder/exchange';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import { forwardedEvidence } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';

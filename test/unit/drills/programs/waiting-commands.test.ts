@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { parseClientList } from '../../../../src/core/model/parse/client-list';
 import { parseBlockingCommands, parseWriteCommands } from '../../../../src/core/model/parse/command-flags';
-import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
-import { isConsumerClient } from '../../../../src/drills/programs/forwarded/connection-work';
-import type { NodeSample } from '../../../../src/drills/programs/sampled/node-sample';
+import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
+import { isConsumerClient } from '../../../../src/drills/programs/work/connection-work';
+import type { NodeSample } from '../../../../src/drills/programs/work/node-sample';
 import { WorkClassifier } from '../../../../src/drills/programs/work/work-kinds';
 
 const REPLY = [

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
-import { advanceExercise, isStepReached } from '../../../../src/learn/exercises/goals/progress';
+import { advanceExercise, isStepReached } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
 /** @param former the history that it had before its promotion */

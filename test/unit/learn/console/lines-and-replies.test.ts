@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { decodeUtf8 } from '../../../../src/core/model/parse/typed-command';
-import { type ParsedReply, ReplyReader } from '../../../../src/core/redis/reply-reader';
 import { joinCommandLine, splitCommandLine } from '../../../../src/learn/console/command-line';
 import { maskLine } from '../../../../src/learn/console/hide-passwords';
 import { formatReply } from '../../../../src/learn/console/print-reply';
+import { type ParsedReply, ReplyReader } from '../../../../src/learn/console/reply-reader';
+import { decodeUtf8 } from '../../../../src/learn/console/typed-command';
 
 function read(bytes: string, size: number): ParsedReply {
   const [reader, all] = [new ReplyReader(), Buffer.from(bytes)];

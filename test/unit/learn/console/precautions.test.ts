@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { decodeUtf8 } from '../../../../src/core/model/parse/typed-command';
 import { splitCommandLine } from '../../../../src/learn/console/command-line';
 import { needsTopologyLock } from '../../../../src/learn/console/precautions';
+import { decodeUtf8 } from '../../../../src/learn/console/typed-command';
 
 const locks = (line: string): boolean => needsTopologyLock((splitCommandLine(line) ?? []).map(decodeUtf8));
 

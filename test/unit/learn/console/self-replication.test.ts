@@ -5,7 +5,7 @@ import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/sn
 import { render } from '../../../../src/core/model/text';
 import { shardNodesOf } from '../../../../src/core/model/topology';
 import { effectCheckFor } from '../../../../src/learn/console/follow-up';
-import { findShortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { findShortcomings } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
 const exercise = (...answers: NodeAnswer[]): TopologySnapshot => ({

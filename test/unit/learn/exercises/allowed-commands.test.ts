@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { requireExisting } from '../../../../src/core/model/failure';
-import { decodeUtf8 } from '../../../../src/core/model/parse/typed-command';
 import { render } from '../../../../src/core/model/text';
 import { splitCommandLine } from '../../../../src/learn/console/command-line';
+import { decodeUtf8 } from '../../../../src/learn/console/typed-command';
 import {
   ALLOWED_READ_COMMANDS,
   ALLOWED_WRITE_COMMANDS,

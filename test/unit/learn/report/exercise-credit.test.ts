@@ -3,7 +3,7 @@ import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import { type ConsoleEntry, warningNote } from '../../../../src/learn/console/entry';
-import { nodeLayoutsOf } from '../../../../src/learn/exercises/goals/layout';
+import { nodeLayoutsOf } from '../../../../src/learn/goals/layout';
 import { groupCommandsByStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
 import { withSentinels } from '../console/surroundings';
 

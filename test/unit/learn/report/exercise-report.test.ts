@@ -3,7 +3,7 @@ import { renderMarkdown } from '../../../../src/core/document';
 import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
 import { render } from '../../../../src/core/model/text';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
-import { isLayout, nodeLayoutsOf } from '../../../../src/learn/exercises/goals/layout';
+import { isLayout, nodeLayoutsOf } from '../../../../src/learn/goals/layout';
 import { buildExerciseReport } from '../../../../src/learn/report/exercise-report';
 import { groupCommandsByStep } from '../../../../src/learn/report/exercise-steps';
 import { master, observed, topology } from '../../../fixtures/offline/observed';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Uri } from 'vscode';
-import { offerToOpenReport } from '../../../../src/ui/learn/open-report';
+import { offerToOpenReport } from '../../../../src/ui/core/open-report';
 import { env, notices } from '../../../fixtures/offline/fake-vscode';
 
 /** Presses Open on the local side of a WSL window. */

@@ -1,42 +1,53 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
+import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
+import { importsOf } from './imports-of';
 
-/** A folder of a layer, or a loose file in it. */
-const partOf = (path: string) => path.split('/')[0]?.replace(/\.ts$/, '') ?? '';
+/** These files only re-export what is loaded with one import(), so that the bundler makes one chunk of it. */
+const LAZY_CHUNK = /\/(on-demand|deferred|other-commands)\.ts$/;
 
-/** For each part, the other parts that it imports, with one such import as an example. Types count too. */
-function importsOfParts(root: string) {
+/** A file that loads a lazy chunk depends only on the files from which it takes something. */
+function dependenciesOf(file: string): string[] {
+  const words = new Set(readText(file).match(/\w+/g));
+  return importsOf(file)
+    .filter((imported) => imported.startsWith('src/'))
+    .flatMap((imported) =>
+      LAZY_CHUNK.test(imported)
+        ? [...readText(imported).matchAll(/^export \{([^}]*)\} from '(.+)';$/gm)]
+            .filter(([, names = '']) => names.match(/\w+/g)?.some((name) => words.has(name)))
+            .map(([, , from]) => `${posix.join(posix.dirname(imported), from ?? '')}.ts`)
+        : imported,
+    );
+}
+
+/**
+ * Each import counts where the paths of its two files part, such as `src/core/docker` to `src/core/model`.
+ * @returns for each folder or loose file, the siblings that it imports, with one such import as an example
+ */
+function importsBetweenSiblings() {
   const imports = new Map<string, Map<string, string>>();
-  for (const found of readdirSync(root, { recursive: true, encoding: 'utf8' })) {
-    const file = found.replaceAll('\\', '/');
-    if (!file.endsWith('.ts')) continue;
-    const imported = imports.get(partOf(file)) ?? new Map();
-    imports.set(partOf(file), imported);
-    const source = readFileSync(`${root}/${file}`, 'utf8');
-    for (const [, specifier = ''] of source.matchAll(/(?:from |import |import\()'(\.[^']+)'/g)) {
-      const target = posix.join(posix.dirname(file), specifier);
-      if (partOf(target) !== partOf(file)) imported.set(partOf(target), `${file} imports ${target}`);
+  for (const file of sourceFiles('src'))
+    for (const imported of dependenciesOf(file).filter((path) => path !== file)) {
+      const paths = [file, imported].map((path) => path.split('/'));
+      const depth = file.split('/').findIndex((segment, i) => segment !== paths[1]?.[i]) + 1;
+      const [from = '', to = ''] = paths.map((segments) => segments.slice(0, depth).join('/'));
+      imports.set(from, (imports.get(from) ?? new Map()).set(to, `${file} imports ${imported}`));
     }
-  }
   return imports;
 }
 
-test.each([['core/model', 'health', 'snapshot']])(
-  'no two folders or loose files of %s import each other, directly or through others',
-  (layer, user, used) => {
-    const imports = importsOfParts(`src/${layer}`);
-    expect(imports.get(user)?.has(used)).toBe(true);
-    const finished = new Set<string>();
-    const cycles: string[][] = [];
-    const visit = (part: string, path: readonly { from: string; example: string }[]) => {
-      const start = path.findIndex(({ from }) => from === part);
-      if (start >= 0) cycles.push(path.slice(start).map(({ example }) => example));
-      if (start >= 0 || finished.has(part)) return;
-      for (const [next, example] of imports.get(part) ?? []) visit(next, [...path, { from: part, example }]);
-      finished.add(part);
-    };
-    for (const part of imports.keys()) visit(part, []);
-    expect(cycles, 'Move what is shared into a folder below its users').toEqual([]);
-  },
-);
+test('no two folders or files of src import each other, directly or through others', () => {
+  const imports = importsBetweenSiblings();
+  expect(imports.get('src/core/docker')?.has('src/core/model')).toBe(true);
+  const finished = new Set<string>();
+  const cycles: string[][] = [];
+  const visit = (part: string, path: readonly { from: string; example: string }[]) => {
+    const start = path.findIndex(({ from }) => from === part);
+    if (start >= 0) cycles.push(path.slice(start).map(({ example }) => example));
+    if (start >= 0 || finished.has(part)) return;
+    for (const [next, example] of imports.get(part) ?? []) visit(next, [...path, { from: part, example }]);
+    finished.add(part);
+  };
+  for (const part of imports.keys()) visit(part, []);
+  expect(cycles, 'Move what is shared into a folder below its users').toEqual([]);
+});

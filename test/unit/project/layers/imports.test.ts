@@ -1,23 +1,11 @@
 import { builtinModules } from 'node:module';
-import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
+import { importsOf } from './imports-of';
 
 const files = sourceFiles('src', 'webview-ui');
 
-/** Types count too. Connection code has imports in its templates, but none at the start of a line. */
-const IMPORT = /^(?:import |(?:import|export|\})[^'\n]* from )'([^']+)';$|\bimport\('([^']+)'\)/gm;
-
-/** For each file, the files and packages that it imports. */
-const imports = new Map(
-  files.map((file) => [
-    file,
-    [...readText(file).matchAll(IMPORT)].map(([, direct, dynamic]) => {
-      const name = direct ?? dynamic ?? '';
-      return name.startsWith('.') ? `${posix.join(posix.dirname(file), name)}.ts` : name;
-    }),
-  ]),
-);
+const imports = new Map(files.map((file) => [file, importsOf(file)]));
 
 const importsWhere = (isWrong: (file: string, imported: string) => boolean): string[] =>
   [...imports].flatMap(([file, all]) =>
@@ -65,7 +53,7 @@ test.each([
 
 test.each([
   ['src/built-in-engine/', /^src\/(?!built-in-engine\/)/],
-  ['src/core/model/', /^src\/(?!core\/(model|logs|startup)\/)/],
+  ['src/core/model/', /^src\/(?!core\/model\/)/],
   ['src/core/docker/', /^src\/core\/(redis|monitor)\//],
   ['src/core/redis/', /^src\/core\/(docker|monitor)\//],
 ])('%s imports nothing of %s', (folder, forbidden) => {
@@ -90,13 +78,13 @@ describe('no I/O', () => {
   });
 
   test.each([
-    ['plans', /\/(plans\/|plan-[\w-]+\.ts|[\w-]+-plan\.ts)/],
+    ['plans', /\/((repair-)?plans\/|plan-[\w-]+\.ts|[\w-]+-plan\.ts)/],
     ['the dashboard', /^(webview-ui\/|src\/protocol\.ts)/],
-    ['the model', /^src\/core\/(model|logs|startup\/shell)\//],
-    ['the rules of the diagnosis', /^src\/diagnosis\/(findings\/\w+|links|discovery\/grouping)\//],
+    ['the model', /^src\/core\/(model|startup)\//],
+    ['the rules of the diagnosis', /^src\/diagnosis\/(findings\/\w+|links|logs|discovery\/grouping)\//],
     ['the checks of Compose files', /^src\/compose\/(read\/|checks\/|edit\/|[\w-]+\.ts)/],
     ['the judges of programs', /^src\/drills\/programs\/\w+\//],
-    ['pasting and the goals of exercises', /^src\/learn\/(paste|exercises\/goals)\//],
+    ['pasting and the goals of exercises', /^src\/learn\/(paste|goals)\//],
   ])('in %s', (_, pattern) => {
     const starts = files.filter((file) => pattern.test(file));
     expect(starts.length).toBeGreaterThan(10);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FindingRule } from '../../../../src/core/model/rules/rule';
 import { ALL_RULES, RULES_BY_CATEGORY } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { findingKind } from '../../../../src/diagnosis/repair/plans/finding-name';
+import { findingKind } from '../../../../src/diagnosis/repair-plans/finding-name';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 
 const INTRODUCTION = `# Findings

@@ -1,11 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import {
-  DEFAULT_IMAGE,
-  NEWEST_TESTED_RELEASES,
-  OFFICIAL_IMAGES,
-} from '../../../../src/core/model/images/official-images';
+import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../../src/core/model/images/official-images';
+import { NEWEST_TESTED_RELEASES } from '../../../../src/core/model/images/untested-version';
 import { readJson, readText, root } from '../../../fixtures/offline/project-files';
 import { CORE_IMAGES } from '../../../lab/images';
 
@@ -38,7 +35,7 @@ it.each([
   'docs/ci.md',
   'src/api/types.ts',
   'src/cli/library-types.ts',
-  'src/cli/topologies/run/run.ts',
+  'src/cli/run/run.ts',
   'src/cli/topologies/lifecycle.ts',
 ])('%s names images as examples that the wizard offers', (file) => {
   const named = readText(file).match(/\b(redis|valkey\/valkey):\d[\d.]*\b/g) ?? [];

@@ -423,7 +423,7 @@ describe('the rest', () => {
       'onLanguage:dockercompose',
       'onLanguage:yaml',
     ]);
-    expect(readText('src/ui/core/panel/panels.ts')).toContain("'redisTopologyLab.dashboard'");
+    expect(readText('src/ui/dashboard/panels.ts')).toContain("'redisTopologyLab.dashboard'");
   });
 
   it('keeps workspaces from naming an engine or an image', () => {

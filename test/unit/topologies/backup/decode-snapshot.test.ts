@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { decodeSnapshotHeader } from '../../../../src/topologies/backup/snapshots/decode-snapshot';
+import { decodeSnapshotHeader } from '../../../../src/topologies/data-files/decode-snapshot';
 
 const snapshotOf = (data: Buffer): Buffer => Buffer.concat([Buffer.from('VALKEY080'), data]);
 

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { LABEL } from '../../../../src/core/docker/labels';
 import type { Backup } from '../../../../src/core/model/backup';
 import { keySlot, keySlotOfBytes } from '../../../../src/core/model/slots/key-slot';
 import { defaultSpec } from '../../../../src/core/model/spec';
@@ -8,6 +7,7 @@ import {
   backupRecordLabels,
   readBackupLabel,
 } from '../../../../src/core/stored/backup-record';
+import { LABEL } from '../../../../src/core/stored/labels';
 import {
   backupNameProblem,
   backupVolumeName,

@@ -6,7 +6,7 @@ import {
   evictedBetween,
   importOverhead,
   parseServerMemory,
-} from '../../../../src/core/model/memory-limits';
+} from '../../../../src/topologies/nodes/memory-limits';
 
 const MB = 2 ** 20;
 const memory = (fields: Record<string, string | number> = {}) =>

@@ -4,9 +4,9 @@ import { parseServerVersion } from '../../../../src/core/model/images/server-ver
 import { type ClusterSpec, defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { readSpec } from '../../../../src/core/stored/spec';
-import { dataNodeConf } from '../../../../src/topologies/create/server-config';
 import { summarizeSpec } from '../../../../src/topologies/create/spec-summary';
 import { announceCommands } from '../../../../src/topologies/nodes/announce-endpoints';
+import { dataNodeConf } from '../../../../src/topologies/server-config/server-config';
 import { optionRows } from '../../../../src/ui/topologies/wizard/options';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 

@@ -3,9 +3,9 @@ import { requirepassIn } from '../../../../src/core/model/config/directives';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
 import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
-import { nodesConfText } from '../../../../src/topologies/create/cluster-config';
 import { nodeSpecs, planTopology } from '../../../../src/topologies/create/plan-topology';
-import { dataNodeConf } from '../../../../src/topologies/create/server-config';
+import { nodesConfText } from '../../../../src/topologies/server-config/cluster-config';
+import { dataNodeConf } from '../../../../src/topologies/server-config/server-config';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 const addresses = Array.from({ length: 20 }, (_, i) => `172.20.0.${i + 2}`);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { LossRefused, NEVER_ABORTED } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import { render } from '../../../../src/core/model/text';
 import { copyNonKeyData, planNonKeyDataCopy } from '../../../../src/topologies/slots/carry-beside-keys';
 import type { MigrationNodes } from '../../../../src/topologies/slots/migration-node';

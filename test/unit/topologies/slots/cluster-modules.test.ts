@@ -4,7 +4,8 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import type { ServerAccess } from '../../../../src/core/monitor/roles';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { findSearchProblems, refreshTimeSeries } from '../../../../src/topologies/nodes/modules';
+import { findSearchProblems } from '../../../../src/topologies/nodes/modules';
+import { refreshTimeSeries } from '../../../../src/topologies/nodes/refresh-time-series';
 import { changed, cluster, stopped } from '../../../fixtures/offline/broken';
 
 /** The modules of Redis 8 are in no package, so these servers reply as their sources say. */

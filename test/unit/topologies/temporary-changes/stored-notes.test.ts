@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { LABEL } from '../../../../src/core/docker/labels';
 import { changeNotesIn } from '../../../../src/core/docker/records/change-notes';
 import { restoreRecordsIn } from '../../../../src/core/docker/records/restore-records';
 import { readChangeNote } from '../../../../src/core/stored/change-note';
 import { readDrillRecord } from '../../../../src/core/stored/drill-record';
+import { LABEL } from '../../../../src/core/stored/labels';
 
 const noteWith = (change: object): string =>
   JSON.stringify({ topology: 't', at: 1, changes: [{ node: 't/a', ...change }] });

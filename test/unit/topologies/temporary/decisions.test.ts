@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { LABEL } from '../../../../src/core/docker/labels';
-import { reuseOffersIn } from '../../../../src/core/docker/records/temporary-marks';
+import { reuseOffersIn } from '../../../../src/core/docker/records/reuse-offers';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
+import { LABEL } from '../../../../src/core/stored/labels';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
+import { isDueForRemoval } from '../../../../src/topologies/runs/run-cleanup';
 import {
   assertAllNodesRunning,
   assertUnused,
   setupWithoutSecrets,
 } from '../../../../src/topologies/temporary/reset-topology';
-import { isDueForRemoval } from '../../../../src/topologies/temporary/run-cleanup';
 import { changed, replication, stopped } from '../../../fixtures/offline/broken';
 
 const offerVolume = (name: string, label: string) => ({

@@ -5,9 +5,9 @@ import { afterEach, expect, test } from 'vitest';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
 import { render } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { answersTls, probeServer } from '../../../../src/core/redis/queries/probe';
 import { queryNode } from '../../../../src/core/redis/queries/query-node';
 import { startTls, type TlsIdentity, TlsTrustError } from '../../../../src/core/redis/tls';
+import { answersTls, probeServer } from '../../../../src/diagnosis/discovery/probe';
 import { createAuthority } from '../../../../src/topologies/tls/authority';
 import { observed, topology } from '../../../fixtures/offline/observed';
 

@@ -5,8 +5,8 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
   createAuthority,
   loadAuthority,

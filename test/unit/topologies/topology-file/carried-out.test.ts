@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type TextDocument, Uri } from 'vscode';
-import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
 import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
-import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import type { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
+import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
 import { FEATURES } from '../../../../src/features';
-import * as consequences from '../../../../src/topologies/start-stop/node-consequences';
+import * as consequences from '../../../../src/topologies/node-actions/node-consequences';
 import { hashFileUri } from '../../../../src/topologies/topology-file/file-mark';
 import { type CommandContext, createCommandContext } from '../../../../src/ui/core/command-context';
 import { startExerciseFileCommand } from '../../../../src/ui/learn/exercise';

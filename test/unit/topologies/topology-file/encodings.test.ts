@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { readLogin } from '../../../../src/cli/core/arguments/password';
 import { loadAcceptedFindings } from '../../../../src/cli/diagnosis/accepted-findings';
-import { readLogin } from '../../../../src/cli/topologies/arguments/password';
 import { loadTopologyFile } from '../../../../src/topologies/topology-file/load-topology-file';
 
 function saved(bytes: Buffer): string {

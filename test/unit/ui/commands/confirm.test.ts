@@ -1,10 +1,11 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { type OperationContext, refuseLoss } from '../../../../src/core/model/operation-context';
+import type { OperationContext } from '../../../../src/core/model/operation-context';
+import { refuseLoss } from '../../../../src/core/model/refuse-loss';
 import { text } from '../../../../src/core/model/text';
-import { proposeTopologyRemoval } from '../../../../src/topologies/create/propose-creation';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
 import { proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
+import { proposeTopologyRemoval } from '../../../../src/topologies/up/propose-creation';
 import { confirm, confirmAndRun } from '../../../../src/ui/core/dialogs/confirm';
 import { answers, asked } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
-import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import type { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { type CommandContext, createCommandContext } from '../../../../src/ui/core/command-context';
 import {
   createTopologyCommand,

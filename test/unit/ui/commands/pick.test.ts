@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
-import { type EngineSession, EngineSessions } from '../../../../src/core/monitor/engine-sessions';
 import { Store } from '../../../../src/core/monitor/store';
+import { type EngineSession, EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { createCommandContext } from '../../../../src/ui/core/command-context';
 import { pickNodes, pickTopology } from '../../../../src/ui/core/dialogs/pick';
 import { selectRow } from '../../../../src/ui/core/tree/selection';

@@ -1,6 +1,6 @@
 import { delimiter, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { withPythonEnvironment } from '../../../../src/ui/drills/program-terminal';
+import { withPythonEnvironment } from '../../../../src/ui/drills/python-environment';
 import { configured, installedExtensions } from '../../../fixtures/offline/fake-vscode';
 
 afterEach(() => {

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { type ExtensionContext, window, workspace } from 'vscode';
-import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import type { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { explainRemoteWindow } from '../../../../src/ui/core/remote-window';
 
 const { showInformationMessage } = window;

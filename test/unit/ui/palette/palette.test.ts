@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
-import { BuiltInNotStarted } from '../../../../src/core/docker/connection/built-in-engine';
+import { BuiltInNotStarted } from '../../../../src/core/docker/built-in-engine';
 import { Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
 import { Store } from '../../../../src/core/monitor/store';
+import { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { syncContextKeys } from '../../../../src/ui/core/context-keys';
 import { executed } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type EngineEndpoint, resolveEndpoint } from '../../../../../src/core/docker/connection/endpoint';
+import { type EngineEndpoint, resolveEndpoint } from '../../../../../src/core/docker/endpoint';
 import { openTunnel } from '../../../../../src/core/docker/exec/exec';
 import { Failure } from '../../../../../src/core/model/failure';
 import { requireContainer } from '../../../../../src/core/model/topology';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { resolveEndpoint } from '../../../../../src/core/docker/connection/endpoint';
+import { resolveEndpoint } from '../../../../../src/core/docker/endpoint';
 import { requireExisting } from '../../../../../src/core/model/failure';
 import { cli } from '../../../../fixtures/command-line';
 import { Fixture } from '../../../../fixtures/fixture';

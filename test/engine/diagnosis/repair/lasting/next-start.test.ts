@@ -8,7 +8,6 @@ import { expect, onTestFinished } from 'vitest';
 import type { Repair } from '../../../../../src/core/model/rules/remedy';
 import { render } from '../../../../../src/core/model/text';
 import { groupExplicitly } from '../../../../../src/diagnosis/discovery/name-members';
-import { plannedSettings } from '../../../../../src/diagnosis/repair/plans/planned-settings';
 import { prepareRepair } from '../../../../../src/diagnosis/repair/prepare-repair';
 import {
   examineForRepair,
@@ -17,6 +16,7 @@ import {
   readLastingEdits,
 } from '../../../../../src/diagnosis/repair/preview-repairs';
 import { runRepair } from '../../../../../src/diagnosis/repair/run-repair';
+import { plannedSettings } from '../../../../../src/diagnosis/repair-plans/planned-settings';
 import type { ByHand } from '../../../../fixtures/by-hand';
 import { ComposeProject } from '../../../../fixtures/compose-project';
 import { work } from '../../../../fixtures/fixture';

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, test, vi } from 'vitest';
-import { LossRefused } from '../../../../../src/core/model/operation-context';
+import { LossRefused } from '../../../../../src/core/model/refuse-loss';
 import { totalKeys } from '../../../../../src/topologies/backup/backup-layout';
 import { SERVER, UserProject } from '../../../../fixtures/user-project';
 

@@ -2,8 +2,8 @@ import { afterAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { checkRestart } from '../../../../../src/topologies/apply/rolling-restart/check-restart';
-import type { RestartChange } from '../../../../../src/topologies/apply/rolling-restart/restart-plan';
 import { rollingRestart } from '../../../../../src/topologies/apply/rolling-restart/rolling-restart';
+import type { RestartChange } from '../../../../../src/topologies/servers/node-change';
 import {
   backupsOf,
   containersOf,

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../../src/core/model/text';
 import { masterChosenBySentinels, requireContainer } from '../../../../../src/core/model/topology';
 import { executeDrill } from '../../../../../src/drills/drill/run-drill';
-import { postponeFailover } from '../../../../../src/topologies/start-stop/holds';
+import { postponeFailover } from '../../../../../src/topologies/holds/holds';
 import {
   killNodes,
   restartNodes,

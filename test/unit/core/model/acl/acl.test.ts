@@ -8,12 +8,12 @@ import type { ServerVersion } from '../../../../../src/core/model/images/server-
 import { adminLogin, loginAs, randomPassword } from '../../../../../src/core/model/secrets';
 import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../../../src/core/model/spec';
 import { specProblems } from '../../../../../src/core/model/validate-spec';
-import { PASSWORD_PLACEHOLDER } from '../../../../../src/diagnosis/repair/plans/repair-step';
 import { fillInLogin } from '../../../../../src/diagnosis/repair/send-commands';
+import { PASSWORD_PLACEHOLDER } from '../../../../../src/diagnosis/repair-plans/repair-step';
 import { generateUserPasswords } from '../../../../../src/topologies/create/new-secrets';
 import { planTopology } from '../../../../../src/topologies/create/plan-topology';
-import { dataAuthLines, sentinelAuthLines } from '../../../../../src/topologies/create/server-config';
 import { exposureWarnings } from '../../../../../src/topologies/create/spec-summary';
+import { dataAuthLines, sentinelAuthLines } from '../../../../../src/topologies/server-config/server-config';
 import { migrateAuthArgs } from '../../../../../src/topologies/slots/migrate-keys';
 
 const users = { admin: 'AdminWord', app: 'AppWord', replication: 'ReplWord', sentinel: 'SentWord' };

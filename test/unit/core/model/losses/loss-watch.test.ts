@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { lossEntry } from '../../../../../src/core/activity/loss-entry';
 import type { Backup } from '../../../../../src/core/model/backup';
-import { describeWrites } from '../../../../../src/core/model/format';
 import type { DataLoss } from '../../../../../src/core/model/losses/data-loss';
 import { WriteHistory } from '../../../../../src/core/model/losses/write-history';
 import {
@@ -13,6 +12,7 @@ import {
 } from '../../../../../src/core/model/parse/info';
 import type { NodeSnapshot, OperationEffects } from '../../../../../src/core/model/snapshot';
 import { render, text } from '../../../../../src/core/model/text';
+import { describeWrites } from '../../../../../src/core/model/write-count';
 import { Store } from '../../../../../src/core/monitor/store';
 import { observed, topology } from '../../../../fixtures/offline/observed';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { NodeAnswer } from '../../../../../src/core/model/snapshot';
 import { ReplicationHistory } from '../../../../../src/core/monitor/history/history-recorder';
 import { Store } from '../../../../../src/core/monitor/store';
-import { HistoryFeed } from '../../../../../src/ui/core/panel/page-feed';
+import { HistoryFeed } from '../../../../../src/ui/dashboard/page-feed';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
 const at = (answer: NodeAnswer, ms: number): NodeAnswer => ({ ...answer, at: ms }) as NodeAnswer;

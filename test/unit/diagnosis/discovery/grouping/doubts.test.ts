@@ -11,7 +11,7 @@ import type {
   ContainerObservation,
   LiveAnswer,
 } from '../../../../../src/diagnosis/discovery/grouping/sighting';
-import { planRepair } from '../../../../../src/diagnosis/repair/plans/plan-repair';
+import { planRepair } from '../../../../../src/diagnosis/repair-plans/plan-repair';
 import { clusterNode, master, replica, row, sentinel, server } from '../servers';
 
 /** The topologies of these servers, by the names of their nodes. */

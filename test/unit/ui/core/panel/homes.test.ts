@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createPanelBackends } from '../../../../../src/ui/core/panel/panels';
+import { createPanelBackends } from '../../../../../src/ui/dashboard/panels';
 import { NO_RECORDS } from '../../../../fixtures/offline/no-records';
 import { on, put, sessionsWith } from '../../../../fixtures/offline/unreachable-sessions';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseToPage } from '../../../../../src/protocol';
-import { diffPageSnapshots } from '../../../../../src/ui/core/panel/page-feed';
+import { diffPageSnapshots } from '../../../../../src/ui/dashboard/page-feed';
 import { cluster, hundredNodes } from '../../../../page/snapshots/cluster';
 
 test('a node’s view of the cluster is sent only when it changed', () => {

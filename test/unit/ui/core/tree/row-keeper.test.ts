@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { TreeView } from 'vscode';
 import { silentLog } from '../../../../../src/core/model/log';
-import { TreeStateRestorer } from '../../../../../src/ui/core/tree/tree-view';
+import { TreeStateRestorer } from '../../../../../src/ui/core/tree/row-keeper';
 import { EventEmitter } from '../../../../fixtures/offline/fake-vscode';
 
 /** A view whose selected row has just been displaced. A real editor cannot be made to refresh late. */

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Disposable } from 'vscode';
-import { TopologyLocks } from '../../../../../src/core/locks/topology-locks';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { text } from '../../../../../src/core/model/text';
-import type { EngineSessions } from '../../../../../src/core/monitor/engine-sessions';
+import type { EngineSessions } from '../../../../../src/core/sessions/engine-sessions';
+import { TopologyLocks } from '../../../../../src/core/sessions/topology-locks';
 import { runningDrills } from '../../../../../src/drills/drill/running-drills';
 import { showStatusBar } from '../../../../../src/ui/core/status-bar';
 import { statusBarItems } from '../../../../fixtures/offline/fake-vscode';

@@ -14,6 +14,7 @@ import {
   summarizeSpec,
   withSize,
 } from '../../../../../src/topologies/create/spec-summary';
+import { parseWholeNumber } from '../../../../../src/ui/core/dialogs/prompt';
 import {
   initialDraft,
   namesInUse,
@@ -26,7 +27,6 @@ import {
   looksLikeServer,
 } from '../../../../../src/ui/topologies/wizard/name-image';
 import { portProblem } from '../../../../../src/ui/topologies/wizard/options';
-import { parseWholeNumber } from '../../../../../src/ui/topologies/wizard/prompt';
 
 const shapes: Shape[] = ['replication', 'sentinel', 'cluster'];
 

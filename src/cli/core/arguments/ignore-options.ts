@@ -1,0 +1,5 @@
+import type { LintRule } from '../../../compose/rules';
+
+export interface IgnoreOptions {
+  readonly ignore?: readonly LintRule[];
+}

@@ -1,0 +1,97 @@
+import { type Command, Option } from 'commander';
+import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Shape } from '../../core/model/spec';
+import type { Text } from '../../core/model/text';
+import {
+  adviceCodeLines,
+  adviceForPrograms,
+  type ProgramAdvice,
+} from '../../drills/programs/advice/program-advice';
+import { programTable } from '../../drills/programs/program-impact';
+import { summarizePrograms } from '../../drills/programs/programs-outcome';
+import type { CliInvocation } from './invocation';
+import { renderForCli } from './output';
+import { plainPrograms } from './plain-drill';
+import { wrapCode, wrapText } from './wrap-lines';
+
+export interface ClientReportOptions {
+  /** Whether to wait for the user's programs and report on them. Not by default: one may be waiting for this command. */
+  readonly watchClients?: true;
+}
+
+export const withClientReportOptions = (command: Command): Command =>
+  command
+    .option('--watch-clients', 'wait for connected programs to come back, and report what each went through')
+    .addOption(new Option('--programs', 'the same as --watch-clients').implies({ watchClients: true }));
+
+/**
+ * Returns the context to run an operation with, and a function that prints its result, with a report on programs if
+ * that is wanted.
+ */
+export function createClientReporter(
+  { out, operation }: CliInvocation,
+  { shape }: TopologySnapshot,
+  options: ClientReportOptions,
+) {
+  let programs: readonly ProgramImpact[] | undefined;
+  const onPrograms = (impacts: readonly ProgramImpact[]) => {
+    programs = impacts;
+  };
+  return {
+    operation: options.watchClients ? { ...operation, onPrograms } : operation,
+    print: (data: object, lines: readonly Text[]) =>
+      out.result({ ...data, programs: programs && plainPrograms(programs, shape) }, [
+        ...lines.map(renderForCli),
+        ...(programs ? programImpactLines(programs, shape) : []),
+      ]),
+  };
+}
+
+export function programImpactLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+  const verdict = verdictLines(summarizePrograms(programs), programs, shape);
+  return programs.length === 0 ? verdict : ['', ...programEvidenceLines(programs), ...verdict];
+}
+
+/** A paragraph for each program: a table of sentences would not fit. */
+export function programEvidenceLines(programs: readonly ProgramImpact[]): string[] {
+  const { head, rows } = programTable(programs);
+  const labels = head.slice(1).map(renderForCli);
+  const labelWidth = Math.max(0, ...labels.map((label) => label.length));
+  return rows.flatMap((row) => {
+    const [name = '', ...cells] = row.map((cell) => (typeof cell === 'string' ? cell : renderForCli(cell)));
+    const cellLines = cells.flatMap((cell, i) =>
+      cell === '' ? [] : wrapText(cell, `  ${labels[i]?.padEnd(labelWidth)}  `),
+    );
+    return [...wrapText(name), ...cellLines, ''];
+  });
+}
+
+/** The end of a report, which is all that a terminal may still show: what happened, and the lines to add. */
+export const verdictLines = (headline: Text, programs: readonly ProgramImpact[], shape: Shape): string[] => [
+  ...wrapText(renderForCli(headline)),
+  ...adviceParagraphs(programs, shape),
+];
+
+/** A paragraph for each piece of advice. */
+export const adviceParagraphs = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+  adviceForPrograms(programs, shape).flatMap((advice) => ['', ...adviceWithCode(advice.what, advice)]);
+
+/** The causes and cures alone, as one paragraph. */
+export function briefAdviceLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+  const lines = adviceForPrograms(programs, shape).flatMap((advice) =>
+    advice.brief ? adviceWithCode(advice.brief, advice) : [],
+  );
+  return lines.length > 0 ? ['', ...lines] : [];
+}
+
+const adviceWithCode = (message: Text, advice: ProgramAdvice): string[] => [
+  ...wrapText(renderForCli(message)),
+  ...adviceCodeLines(advice).flatMap(wrapCode),
+];
+
+export const adviceLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+  adviceForPrograms(programs, shape).flatMap((advice) => [
+    renderForCli(advice.what),
+    ...adviceCodeLines(advice).map((line) => `    ${line}`),
+  ]);

@@ -1,0 +1,51 @@
+/** While a topology of `run --reuse` is unused, an empty volume offers it to the next run. */
+
+import { randomUUID } from 'node:crypto';
+import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import type { VolumeRow } from '../../stored/node-volumes';
+import type { Engine } from '../engine';
+import { createVolume, listTopologyVolumes } from '../volumes/volumes';
+
+/** While a topology of `run --reuse` is unused, an empty volume offers it to the next run. */
+export interface ReuseOffer {
+  readonly volume: string;
+  readonly topology: string;
+  readonly name: string;
+  /** The id of its image. */
+  readonly image: string;
+  /** A digest of what was asked for. */
+  readonly request: string;
+  /** A digest of how it was set up when it was new. */
+  readonly setup: string;
+  /** When it is due for removal, ms since 1970. */
+  readonly until: number;
+}
+
+/** @throws Failure */
+export function writeReuseOffer(
+  engine: Engine,
+  { topology, name, image, request, setup, until }: Omit<ReuseOffer, 'volume'>,
+): Promise<void> {
+  const labels = {
+    ...writeTopologyLabels({ topology, name }),
+    [LABEL.reusable]: [until, image, request, setup].join(' '),
+  };
+  return createVolume(engine, { name: `${name}-unused-${randomUUID().slice(0, 8)}`, labels });
+}
+
+/** @throws Failure */
+export const readReuseOffers = async (engine: Engine): Promise<ReuseOffer[]> =>
+  reuseOffersIn(await listTopologyVolumes(engine));
+
+/** The newest offers come first, so that spare ones expire. */
+export function reuseOffersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
+  const offers = volumes.flatMap(({ name: volume, labels }) => {
+    const [until, image, request, setup] = labels[LABEL.reusable]?.split(' ') ?? [];
+    const topology = labels[LABEL.topology];
+    const name = labels[LABEL.name];
+    return topology && name && image && request && setup
+      ? [{ volume, topology, name, image, request, setup, until: Number(until) }]
+      : [];
+  });
+  return offers.sort((a, b) => b.until - a.until);
+}

@@ -1,0 +1,135 @@
+/** Works out what an existing container would start, from the files that it has now. */
+import { posix } from 'node:path';
+import { parseDirectives } from '../../model/config/directives';
+import { isWithinPath } from '../../model/observed/evidence';
+import { getOrCreate } from '../../model/util/collections';
+import { type ContainerDefinition, containerBaseName, parseAssignment } from '../../startup/container';
+import { cachedFileContent } from '../../startup/content';
+import { guessFromCommand, guessFromScript, type ServerGuess } from '../../startup/guess';
+import { findKnownImage, isExportedScript, isServerProgram } from '../../startup/images';
+import { type KnownServer, readStart } from '../../startup/read-start';
+import { configFileArgOf, isSentinelCommand, type ServerCommand } from '../../startup/server-command';
+import { plainWord } from '../../startup/traced';
+import { isKnownWord } from '../../startup/unknown-text';
+import { LABEL } from '../../stored/labels';
+import type { inspectContainer } from '../containers/containers';
+import type { Engine } from '../engine';
+import { readPlainFile } from '../files/files';
+import { readFileCached } from '../files/unchanged-file';
+
+/** No start script needs more files, and each one costs a request to the engine. */
+const MAX_FILES = 12;
+
+/** Reads each file of a container at most once. */
+export class RestartReader {
+  readonly container: ContainerDefinition;
+  readonly #requests = new Map<string, Promise<string | undefined>>();
+  readonly #texts = new Map<string, string | undefined>();
+  /** The first file that `readStart` asked for and that has not been fetched yet. */
+  #missingPath: string | undefined;
+
+  constructor(
+    readonly engine: Engine,
+    readonly inspected: Awaited<ReturnType<typeof inspectContainer>>,
+  ) {
+    const { Path, Args, Config, Mounts } = inspected;
+    const env = Config.Env ?? [];
+    const mounts = (Mounts ?? [])
+      .map(({ Destination, RW }) => ({ target: Destination, isReadOnly: !RW }))
+      .sort((a, b) => b.target.length - a.target.length);
+    const mountAt = (path: string) => mounts.find(({ target }) => isWithinPath(path, target));
+    const entrypoint = [Config.Entrypoint ?? []].flat();
+    this.container = {
+      command: [Path, ...Args].map(plainWord),
+      environment: new Map(env.map(parseAssignment)),
+      folder: Config.WorkingDir || '/',
+      image: findKnownImage(Config.Image ?? '', { entrypoint, cmd: Config.Cmd ?? [], env }),
+      isRestart: true,
+      file: (path) => {
+        if (!this.#texts.has(path)) this.#missingPath ??= path;
+        const text = this.#texts.get(path);
+        // Links and folders have no text either.
+        return text === undefined
+          ? { kind: 'unseen' }
+          : { kind: 'text', content: cachedFileContent(path, text) };
+      },
+      kindOf: () => 'unseen',
+      mountAt,
+      isReplaced: (path) => mountAt(path) !== undefined,
+    };
+  }
+
+  /** Undefined also for a folder, which the engine creates in place of a mounted file that does not exist. */
+  readonly readFile = (name: string): Promise<string | undefined> => {
+    const path = posix.resolve(this.container.folder, name);
+    return getOrCreate(this.#requests, path, async () => {
+      const { Id, Config } = this.inspected;
+      // The user's tools may replace a file and keep its time.
+      const text = Config.Labels?.[LABEL.topology]
+        ? await readFileCached(this.engine, Id, path)
+        : (await readPlainFile(this.engine, Id, path))?.content.toString('utf8');
+      this.#texts.set(path, text);
+      return text;
+    });
+  };
+
+  /**
+   * The server that the container would start; undefined unless that is certain.
+   * @throws Failure, Cancelled
+   */
+  async readServer(): Promise<KnownServer | undefined> {
+    const container = { ...this.container, command: await this.#command() };
+    for (let fileCount = 0; fileCount <= MAX_FILES; fileCount++) {
+      this.#missingPath = undefined;
+      const start = readStart(container);
+      if (this.#missingPath === undefined) return start.kind === 'server' ? start : undefined;
+      await this.readFile(this.#missingPath);
+    }
+    return undefined;
+  }
+
+  /**
+   * The container's command, without the wrapper that we put before a server, which leaves its settings as they are.
+   */
+  async #command(): Promise<ContainerDefinition['command']> {
+    const { command } = this.container;
+    const serverIndex = command.findIndex(({ value }) => isServerProgram(containerBaseName(value)));
+    if (serverIndex <= 0) return command;
+    const isExported =
+      serverIndex === 2 &&
+      command[1]?.value === '/start.sh' &&
+      isExportedScript((await this.readFile('/start.sh')) ?? '');
+    return isExported || this.inspected.Config.Labels?.[LABEL.topology]
+      ? command.slice(serverIndex)
+      : command;
+  }
+
+  /**
+   * The server that the container's command names, or else the one in the last script that it names.
+   * @throws Failure, Cancelled
+   */
+  async guessServer(): Promise<ServerGuess | undefined> {
+    const { container } = this;
+    const fromCommand = guessFromCommand(container);
+    if (fromCommand || container.image?.family === 'bitnami') return fromCommand;
+    const name = container.command.findLast(({ value }) => /^\S+\.sh$/.test(value))?.value;
+    const script =
+      name && ((await this.readFile(name)) ?? (await this.readFile(posix.resolve('/usr/local/bin', name))));
+    const commands = guessFromScript(script ?? '', container);
+    const candidates: ServerCommand[] = [];
+    for (const command of commands)
+      if (commands.length === 1 || (await this.#mayHaveRun(command))) candidates.push(command);
+    const [command] = candidates;
+    // The command may be part of a loop.
+    return command && candidates.length === 1 ? { command, mayStartSeveral: true } : undefined;
+  }
+
+  /** A script for several roles has a command for each. The file that it has left shows which one it ran. */
+  async #mayHaveRun(command: ServerCommand): Promise<boolean> {
+    const name = configFileArgOf(command);
+    if (!name || !isKnownWord(name)) return true;
+    const file = await this.readFile(name.value);
+    const isForSentinel = parseDirectives(file ?? '').some(([directive]) => directive === 'sentinel');
+    return file !== undefined && isForSentinel === isSentinelCommand(command);
+  }
+}

@@ -1,0 +1,72 @@
+import type { ActivityEntry } from '../model/activity-entry';
+import { lossDetailScore } from '../model/losses/data-loss';
+import { isMajority } from '../model/sizes';
+
+/** An entry as it is stored for other windows, each of which adds what it knows. */
+export interface SharedEntry {
+  readonly entry: ActivityEntry;
+  /** Increases when the window that made the entry changes it. */
+  readonly revision: number;
+  /**
+   * The facts that other windows could observe as well: a subject with its new state, and the time, in ms since 1970.
+   */
+  readonly observed: readonly (readonly [what: string, at: number, isExact?: boolean])[];
+  /** Whether it also says what only its own process knows, such as the result of an operation. */
+  readonly unique: boolean;
+}
+
+/** More than the detail score of a loss can add up to, so that no later record of the loss undoes a dismissal. */
+export const DISMISSAL_REVISIONS = 1000;
+
+/** Any process may write the entry of a loss, so its revision says how much it knows. */
+export const lossRevision = ({ loss, lostData }: ActivityEntry): number =>
+  (lostData ? lossDetailScore(lostData) : 0) + (loss === 'seen' ? DISMISSAL_REVISIONS : 0);
+
+/** Two windows may observe the same thing this far apart. */
+const OBSERVATION_TOLERANCE_MS = 15_000;
+
+/** The tolerance for exact times, which differ only by how well each window knows the servers' clock. */
+const EXACT_OBSERVATION_TOLERANCE_MS = 2500;
+
+const PROMOTION = /^role .* master$/;
+
+/**
+ * Adds entries to a list so that it reports everything once. What several windows have observed stays as the list has
+ * it, unless the new entry says more: that it was part of a failover or an operation.
+ * @returns the remaining entries of the list, followed by the incoming ones that were added
+ */
+export function mergeEntries(
+  current: readonly SharedEntry[],
+  incoming: readonly SharedEntry[],
+): SharedEntry[] {
+  const currentById = new Map(current.map((one) => [one.entry.id, one]));
+  const added = incoming.filter((candidate) => {
+    const existingEntry = currentById.get(candidate.entry.id);
+    return existingEntry
+      ? existingEntry.revision < candidate.revision
+      : !current.some((other) => isCoveredBy(candidate, other));
+  });
+  const addedIds = new Set(added.map((one) => one.entry.id));
+  const remaining = current.filter(
+    (one) => !addedIds.has(one.entry.id) && !added.some((other) => isCoveredBy(one, other)),
+  );
+  return [...remaining, ...added];
+}
+
+/** Whether an entry consists mostly of what another one tells too. No two windows observe exactly the same. */
+export function isCoveredBy({ entry, observed, unique }: SharedEntry, other: SharedEntry): boolean {
+  if (unique) return false;
+  const sharedObservations = observed.filter(([subject, at, isExact]) =>
+    other.observed.some(
+      ([otherSubject, otherAt, isOtherExact]) =>
+        otherSubject === subject &&
+        Math.abs(at - otherAt) <=
+          (isExact && isOtherExact ? EXACT_OBSERVATION_TOLERANCE_MS : OBSERVATION_TOLERANCE_MS),
+    ),
+  );
+  // The process that ran a failover may have observed little of it, and so has a window that was not viewing it.
+  const saysMore = other.unique || (!entry.takeover && other.observed.length > observed.length);
+  const isSameFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && saysMore;
+  if (isSameFailover && sharedObservations.some(([what]) => PROMOTION.test(what))) return true;
+  return isMajority(sharedObservations.length, observed.length);
+}

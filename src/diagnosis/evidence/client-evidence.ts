@@ -1,0 +1,68 @@
+import { BUILT_IN_SETTING } from '../../core/docker/endpoint';
+import type { Engine } from '../../core/docker/engine';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
+import type { ClientEvidence, ObservedSettings } from '../../core/model/observed/evidence';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { requireContainer } from '../../core/model/topology';
+import { type TlsFilePaths, tlsCliArgs } from '../../core/startup/configuration';
+import type { EvidenceRound } from './evidence-round';
+
+/** How the user reaches a node from a shell, as we do. @throws Failure */
+export async function readClientEvidence(
+  node: NodeSnapshot,
+  settings: ObservedSettings | undefined,
+  { engine, targetTo, hasOurCertificates }: EvidenceRound,
+): Promise<ClientEvidence> {
+  const target = targetTo(node.id);
+  const login = await target?.login?.();
+  const loginFacts = { user: login?.user, needsPassword: login !== undefined };
+  if (!engine) {
+    const { passwordInPod, clientOptions: options = [] } = target ?? {};
+    const podLoginFacts = passwordInPod ? { needsPassword: false, passwordInPod } : {};
+    return { ...loginFacts, ...podLoginFacts, docker: undefined, options };
+  }
+  const container = requireContainer(node);
+  let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
+  if (hasOurCertificates) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, own: undefined };
+  else if (node.tls) tls = (await readStartup(engine, container.id)).tls?.files;
+  return {
+    ...loginFacts,
+    docker: dockerCommand(engine, container.machine),
+    engineOptions: engineOptions(engine),
+    options: [
+      ...hostOption(settings?.bind),
+      '-p',
+      String(node.port),
+      ...(login?.user === undefined ? [] : ['--user', login.user]),
+      ...(tls ? tlsCliArgs(tls) : []),
+    ],
+  };
+}
+
+/** The client connects to 127.0.0.1 by default, where a server may not listen. */
+function hostOption(bind = ''): string[] {
+  const hosts = bind.split(' ').map((host) => host.replace(/^-/, ''));
+  const isLocal = hosts.some((host) => ['', '*', '0.0.0.0', '127.0.0.1', 'localhost'].includes(host));
+  return isLocal ? [] : ['-h', hosts[0] === '::*' ? '::1' : (hosts[0] ?? '')];
+}
+
+/** Names the engine unless `docker` chooses the same by itself. */
+function dockerCommand(engine: Engine, machine: string | undefined): string[] {
+  const member =
+    machine === undefined
+      ? engine
+      : engine.members[engine.machineFacts.findIndex(({ name }) => name === machine)];
+  const { source, host, name, tls } = (member ?? engine).endpoint;
+  if (source !== 'setting' && source !== 'built-in' && machine === undefined) return ['docker'];
+  // `docker -H` would lack the TLS certificates, which are stored with the Docker context.
+  return tls && name !== host ? ['docker', '--context', name] : ['docker', '-H', host];
+}
+
+function engineOptions({ endpoint: { source, name } }: Engine): string[] {
+  return source === BUILT_IN_SETTING
+    ? ['--engine', BUILT_IN_SETTING]
+    : source === 'setting'
+      ? ['--engine', name]
+      : [];
+}

@@ -1,0 +1,31 @@
+import {
+  type ContainerRow,
+  isReplacementFor,
+  nameBeforeSetAside,
+} from '../../core/docker/containers/container-row';
+import { isWithinPath, type LeftoverContainer, type NodeEvidence } from '../../core/model/observed/evidence';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+
+/** The container that an interrupted recreation of a node's container has left; undefined if there is none. */
+export function findLeftoverContainer(
+  { container, intended }: NodeSnapshot,
+  evidence: NodeEvidence,
+  rows: readonly ContainerRow[],
+): LeftoverContainer | undefined {
+  if (!container) return undefined;
+  const { id, name, status, volumeName } = container;
+  if (nameBeforeSetAside(name, id) !== undefined || rows.some(({ facts }) => isReplacementFor(facts, id)))
+    return { kind: 'unreplaced', name, status };
+  const oldContainer = rows.find(({ facts }) => nameBeforeSetAside(facts.name, facts.id) === name)?.facts;
+  if (!oldContainer) return undefined;
+  const folder = evidence.config?.dir || '/data';
+  const mount = evidence.container?.mounts.find(({ destination }) => isWithinPath(folder, destination));
+  const sharesData =
+    mount?.type === 'bind' || (mount !== undefined && oldContainer.volumeName === volumeName);
+  return {
+    kind: 'replaced',
+    name: oldContainer.name,
+    status: oldContainer.status,
+    hasOwnData: intended !== 'sentinel' && !sharesData,
+  };
+}

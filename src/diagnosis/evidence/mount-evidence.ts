@@ -1,0 +1,92 @@
+import { inspectContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { isFolder } from '../../core/docker/files/files';
+import { listCopiedPaths } from '../../core/docker/images/images';
+import type { Startup } from '../../core/docker/servers/read-startup';
+import { dataFilesOf, findMountOf, mountSourcePath } from '../../core/model/config/data-files';
+import {
+  isWithinPath,
+  type NodeEvidence,
+  type OtherServer,
+  type UnreadConfig,
+} from '../../core/model/observed/evidence';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { requireContainer } from '../../core/model/topology';
+import { queryDataEvidence } from '../../core/redis/queries/query-evidence';
+import { imageNamed } from '../../core/startup/images';
+import type { EvidenceRound } from './evidence-round';
+import { type InspectedContainer, inspectedMountsOf } from './mounts';
+
+const SERVER_CONFIG_PATTERN = /\/(?![^/]*sentinel)[^/]*(redis|valkey)[^/]*\.conf$/i;
+
+/**
+ * A configuration file, mounted or built into the image, whose settings the server does not have.
+ * @param path the file in its command
+ * @throws Failure
+ */
+export async function findUnreadConfig(
+  engine: Engine,
+  inspected: InspectedContainer,
+  path: string | undefined,
+  startup: Startup | undefined,
+  { configFile }: Partial<NodeEvidence> = {},
+): Promise<UnreadConfig | undefined> {
+  const binds = inspectedMountsOf(inspected).filter(({ type }) => type === 'bind');
+  const namedPath = configFile || path;
+  if (namedPath) {
+    const mount = findMountOf(namedPath, binds);
+    return mount && (await isFolder(engine, inspected.Id, namedPath))
+      ? { path: namedPath, source: mountSourcePath(namedPath, mount), isFolder: true, isNamed: true }
+      : undefined;
+  }
+  // A script may pass the file on in another way, so this takes a command that is understood completely.
+  if (configFile !== '' || startup?.persistence === undefined) return undefined;
+  const isUnusedConfigFile = (file: string): boolean =>
+    SERVER_CONFIG_PATTERN.test(file) && !inspected.Args.some((arg) => arg.includes(file));
+  const mounted = binds.find(({ destination }) => isUnusedConfigFile(destination));
+  if (mounted)
+    return {
+      path: mounted.destination,
+      source: mounted.source,
+      isFolder: await isFolder(engine, inspected.Id, mounted.destination),
+    };
+  const copiedPath = imageNamed(inspected.Config.Image)
+    ? undefined
+    : (await listCopiedPaths(engine, inspected.Image)).find(isUnusedConfigFile);
+  return copiedPath === undefined ? undefined : { path: copiedPath, source: undefined, isFolder: false };
+}
+
+/** Other servers that mount this node's data folder. */
+export function findServersSharingData(
+  node: NodeSnapshot,
+  evidence: NodeEvidence,
+  otherNodes: readonly NodeSnapshot[],
+  { rows }: EvidenceRound,
+): NodeSnapshot[] {
+  const files = dataFilesOf(node, evidence, evidence.container?.mounts ?? []);
+  if (files.length === 0) return [];
+  const sharingRows = rows.filter(
+    ({ facts, mountSources = [] }) =>
+      facts.id === node.container?.id ||
+      mountSources.some((source) => files.some(({ place }) => isWithinPath(place, source))),
+  );
+  const ids = new Set<string | undefined>(sharingRows.map(({ facts }) => facts.id));
+  return otherNodes.filter(({ answer, container }) => answer.kind === 'data' && ids.has(container?.id));
+}
+
+/** Where a server of another topology keeps its data. @throws Failure, NoRoute, NoReply, ServerError */
+export async function readOtherServer(
+  engine: Engine,
+  node: NodeSnapshot,
+  { connectionTo, now }: EvidenceRound,
+): Promise<OtherServer> {
+  const [inspected, dataEvidence] = await Promise.all([
+    inspectContainer(engine, requireContainer(node).id),
+    connectionTo(node.id).then((connection) => queryDataEvidence(connection, now)),
+  ]);
+  return {
+    id: node.id,
+    name: node.name,
+    files: dataFilesOf(node, dataEvidence, inspectedMountsOf(inspected)),
+  };
+}

@@ -1,0 +1,17 @@
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { shardsIn } from '../roles';
+
+// Rules for setups that work at present, but would make a failover fail or leave a node behind.
+
+export const canBeMaster = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.priority !== 0);
+
+/** Each data node with every other node of its shard that it may have to replicate. */
+export const possibleReplicationLinks = (
+  snapshot: TopologySnapshot,
+): { replica: NodeSnapshot; master: NodeSnapshot }[] =>
+  shardsIn(snapshot).flatMap(({ nodes }) =>
+    nodes
+      .filter(canBeMaster)
+      .flatMap((master) => nodes.filter((n) => n !== master).map((replica) => ({ replica, master }))),
+  );

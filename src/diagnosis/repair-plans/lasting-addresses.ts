@@ -1,0 +1,216 @@
+/**
+ * An address that the engine has assigned may be different at the next start. This file finds hosts that stay the same.
+ */
+import { isIpAddress } from '../../core/model/addresses/addresses';
+import { lastEighthOfSubnet } from '../../core/model/addresses/subnets';
+import { isVersionAtLeast, serverVersionOf } from '../../core/model/images/server-version';
+import type { NetworkEvidence } from '../../core/model/observed/evidence';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { findNodeAt } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { networksOf } from '../networks';
+
+/** The engines' default networks, which resolve no names and allow no fixed addresses. */
+const DEFAULT_NETWORKS = ['bridge', 'podman'];
+
+/** The longest label that DNS allows. */
+const MAX_NAME_LENGTH = 63;
+
+export interface NodeEdit {
+  readonly node: NodeSnapshot;
+  readonly edit: Text;
+  /** The setting that the edit is about, and whether the repair itself changes that setting. */
+  readonly line?: { readonly name: string; readonly isRepaired: boolean } | undefined;
+}
+
+const networksIn = ({ evidence }: NodeSnapshot): readonly NetworkEvidence[] =>
+  evidence?.container?.networks.filter(({ address }) => address !== '') ?? [];
+
+const isOnDefaultNetwork = (node: NodeSnapshot): boolean =>
+  networksOf(node)?.some((name) => DEFAULT_NETWORKS.includes(name)) === true;
+
+/** The name of a container, if another one can look it up and would otherwise depend on this assigned address. */
+export function containerNameInsteadOf(
+  address: string,
+  from: NodeSnapshot,
+  to: NodeSnapshot,
+): string | undefined {
+  const network = networksIn(to).find((one) => one.address === address && !one.isFixed)?.name;
+  const name = to.container?.name;
+  const isResolvable = network && !DEFAULT_NETWORKS.includes(network) && networksOf(from)?.includes(network);
+  return isResolvable && name && name.length <= MAX_NAME_LENGTH ? name : undefined;
+}
+
+/** A server's configured reference to another server. */
+export interface ServerReference {
+  readonly from: NodeSnapshot;
+  readonly host: string;
+  readonly port: number;
+  /** Whether it writes the addresses that it learns into a file which its next container reads. */
+  readonly savesAddresses: boolean;
+}
+
+export interface NetworkContext {
+  /** By network. */
+  readonly subnets: ReadonlyMap<string, { readonly subnet: string; readonly gateway: string }>;
+  readonly serviceOf: (node: NodeSnapshot) => string | undefined;
+  readonly networksAfter: (node: NodeSnapshot) => readonly string[];
+}
+
+/** Prefers names. If one link cannot use a name, all nodes get fixed addresses, or else one could take another's. */
+export class LastingAddresses {
+  readonly #mustLeaveDefaultNetwork: boolean;
+  readonly #needsFixedAddresses: boolean;
+
+  /** @param keepsAllAddresses whether the nodes remember each other's addresses, as in a cluster */
+  constructor(
+    private readonly snapshot: TopologySnapshot,
+    links: readonly ServerReference[],
+    private readonly networkContext: NetworkContext,
+    keepsAllAddresses: boolean,
+  ) {
+    const transientLinks = links.flatMap((link) => this.#findTransientTarget(link) ?? []);
+    const networks = keepsAllAddresses
+      ? snapshot.nodes.flatMap(networksIn)
+      : transientLinks.map(({ network }) => network);
+    this.#mustLeaveDefaultNetwork = networks.some(({ name }) => DEFAULT_NETWORKS.includes(name));
+    this.#needsFixedAddresses =
+      keepsAllAddresses ||
+      transientLinks.some(({ link, to, network }) => !this.#canUseName(link, to, network));
+  }
+
+  hostFor(link: ServerReference): string {
+    const transient = this.#findTransientTarget(link);
+    if (!transient) return link.host;
+    return this.#needsFixedAddresses
+      ? this.#fixedAddress(transient.to, transient.network)
+      : this.#nameOf(transient.to);
+  }
+
+  /** The edits that the containers need, so that the hosts of {@link hostFor} lead to them. */
+  edits(): NodeEdit[] {
+    const { nodes, shape } = this.snapshot;
+    const nodesToMove = this.#mustLeaveDefaultNetwork ? nodes.filter(isOnDefaultNetwork) : [];
+    const dynamicAddresses = nodes.flatMap((node) =>
+      networksIn(node)
+        .filter(
+          ({ name, isFixed }) => this.#needsFixedAddresses && !isFixed && !DEFAULT_NETWORKS.includes(name),
+        )
+        .map((network) => ({ node, network })),
+    );
+    const relearnEdit = text(
+      'after their next start, use {0} once, so that they learn their new addresses',
+      userAction('repair'),
+    );
+    return [
+      ...nodesToMove.map((node) => ({ node, edit: this.#createNetworkEdit() })),
+      ...nodesToMove.map((node) => ({ node, edit: this.#moveEdit(node) })),
+      ...(shape === 'cluster' ? nodesToMove.map((node) => ({ node, edit: relearnEdit })) : []),
+      ...dynamicAddresses.flatMap(({ node, network }) => this.#subnetEdits(node, network)),
+      ...dynamicAddresses.map(({ node, network: { address } }) => ({
+        node,
+        edit: this.networkContext.serviceOf(node)
+          ? text('add “ipv4_address: {0}” to its network', address)
+          : text('start its container with “{0}”', `--ip ${address}`),
+      })),
+    ];
+  }
+
+  /**
+   * Describes a link whose host may change at the next start. Undefined if the host is a name, a fixed address or the
+   * machine's.
+   */
+  #findTransientTarget(
+    link: ServerReference,
+  ): { link: ServerReference; to: NodeSnapshot; network: NetworkEvidence } | undefined {
+    const node = findNodeAt(this.snapshot, link.host, link.port);
+    const owner = node?.evidence?.container?.networkOwner;
+    const to = this.snapshot.nodes.find(({ container }) => owner && container?.id === owner) ?? node;
+    if (!to) return undefined;
+    // A container's default host name is the start of its id.
+    const isContainerId = !isIpAddress(link.host) && to.container?.id.slice(0, 12) === link.host;
+    const network = networksIn(to).find(({ address }) => isContainerId || address === link.host);
+    return network && (isContainerId || !network.isFixed) ? { link, to, network } : undefined;
+  }
+
+  #canUseName(
+    { from, savesAddresses }: ServerReference,
+    to: NodeSnapshot,
+    { name }: NetworkEvidence,
+  ): boolean {
+    const version = from.answer.kind === 'sentinel' ? serverVersionOf(from.answer.server) : undefined;
+    const isResolvable =
+      this.networkContext.networksAfter(from).includes(name) || networksOf(from)?.length === 0;
+    return (
+      isResolvable &&
+      !savesAddresses &&
+      !from.evidence?.lookup?.blocks &&
+      (!version || isVersionAtLeast(version, 6, 2)) &&
+      this.#nameOf(to).length <= MAX_NAME_LENGTH
+    );
+  }
+
+  /** The name of a scaled service leads to any of its containers. */
+  #nameOf(node: NodeSnapshot): string {
+    const { serviceOf } = this.networkContext;
+    const service = serviceOf(node);
+    const isShared = this.snapshot.nodes.some(
+      (other) => other.container?.id !== node.container?.id && serviceOf(other) === service,
+    );
+    return service && !isShared && !isOnDefaultNetwork(node) ? service : (node.container?.name ?? node.name);
+  }
+
+  #fixedAddress(node: NodeSnapshot, { name, address }: NetworkEvidence): string {
+    return DEFAULT_NETWORKS.includes(name) ? this.#newAddress(node) : address;
+  }
+
+  get #newNetwork(): string {
+    return `${this.snapshot.name.replace(/[^\w.-]+/g, '-')}-net`;
+  }
+
+  /** Outside the usual pools of Docker, Podman and Kubernetes, and different for most topologies. */
+  get #newPrefix(): string {
+    return `10.200.${[...this.#newNetwork].reduce((hash, char) => (hash * 31 + char.charCodeAt(0)) % 256, 0)}`;
+  }
+
+  /** The engine assigns addresses to other containers from the bottom of the subnet. */
+  #newAddress(node: NodeSnapshot): string {
+    const index = this.snapshot.nodes.findIndex(({ container }) => container?.id === node.container?.id);
+    return `${this.#newPrefix}.${100 + index}`;
+  }
+
+  #createNetworkEdit(): Text {
+    return text(
+      'on the default network, addresses change and names are not resolved, so create another one for them and their clients: “{0}”',
+      `docker network create ${this.#needsFixedAddresses ? `--subnet ${this.#newPrefix}.0/24 ` : ''}${this.#newNetwork}`,
+    );
+  }
+
+  #moveEdit(node: NodeSnapshot): Text {
+    const network = this.#newNetwork;
+    const address = this.#needsFixedAddresses ? this.#newAddress(node) : undefined;
+    return this.networkContext.serviceOf(node)
+      ? text(
+          'replace “network_mode” with “{0}”, and declare that network as external',
+          `networks: {${network}: {${address ? `ipv4_address: ${address}` : ''}}}`,
+        )
+      : text('start its container with “{0}”', `--network ${network}${address ? ` --ip ${address}` : ''}`);
+  }
+
+  #subnetEdits(node: NodeSnapshot, { name }: NetworkEvidence): NodeEdit[] {
+    const currentSubnet = this.networkContext.subnets.get(name);
+    if (!currentSubnet) return [];
+    const { subnet, gateway } = currentSubnet;
+    const range = lastEighthOfSubnet(subnet);
+    const definition = this.networkContext.serviceOf(node)
+      ? `ipam: {config: [{subnet: ${subnet}, gateway: ${gateway}, ip_range: ${range}}]}`
+      : `docker network create --subnet ${subnet} --gateway ${gateway} --ip-range ${range} ${name}`;
+    const edit = text(
+      'create the network {0} again with “{1}”, which allows fixed addresses and keeps other containers off them',
+      name,
+      definition,
+    );
+    return [{ node, edit }];
+  }
+}

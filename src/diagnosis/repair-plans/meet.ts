@@ -1,0 +1,214 @@
+import { isIpAddress } from '../../core/model/addresses/addresses';
+import { peersById } from '../../core/model/cluster-facts';
+import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { isReadOnly } from '../../core/model/sources';
+import { text } from '../../core/model/text';
+import { keyCountOf } from '../../core/model/topology';
+import type { RedisCommand } from '../../topologies/nodes/commands';
+import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/ends';
+import { startOrUnpauseSteps } from './by-hand';
+import { type AddressedClusterMember, sortedClusterMembersIn } from './cluster';
+import {
+  createRepairPlan,
+  type RepairOf,
+  type RepairPlanResult,
+  refuseForUnknownAddress,
+  refuseRepair,
+} from './repair-plan';
+import type { CommandStep } from './repair-step';
+import { type StepCondition, waitAfterLastStep } from './step-condition';
+
+/** Tells cluster nodes each other's current addresses. */
+export function planMeetAgain(
+  repair: RepairOf<'reintroduceNodes'>,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
+  const nodes = sortedClusterMembersIn(snapshot);
+  const withoutAddress = nodes.find((n) => n.ref.ip === '');
+  const [member] = nodes.filter(({ ref, view }) => ref.ip !== '' && view.peers.length > 1);
+  // Behind a port forward, a new node has no known address, but it can go to the others.
+  const isNew = ({ node, view, self }: AddressedClusterMember): boolean =>
+    view.peers.length === 1 && keyCountOf(node) === 0 && self.slots.length === 0;
+  if (withoutAddress && member && isNew(withoutAddress))
+    return createRepairPlan(repair, waitAfterLastStep([meetStep(withoutAddress, [member])], ALL_LINKED));
+  if (withoutAddress) return refuseForUnknownAddress(withoutAddress.node.name);
+  if (nodes.length === 0)
+    return refuseRepair(
+      text('No cluster node is responding'),
+      undefined,
+      startOrUnpauseSteps(snapshot.nodes),
+    );
+  const meetings = isReadOnly(snapshot)
+    ? meetMastersFirstSteps(nodes, repair.nodes)
+    : meetSteps(nodes, repair.nodes);
+  const steps = [...meetings, ...findStaleLinks(nodes).map(reconnectStep)];
+  const notes = steps.flatMap(({ until }) => until?.repeatsBecause ?? []);
+  return steps.length > 0
+    ? { ...createRepairPlan(repair, steps, notes), routineCosts: notes, overwrites: contestedKeys(nodes) }
+    : refuseRepair(text('All nodes know each other’s current addresses.'));
+}
+
+/** Redis' default. */
+const DEFAULT_NODE_TIMEOUT_MS = 15_000;
+
+/**
+ * The first masters that meet agree that the others have failed, which holds for two node timeouts. A replica that
+ * joined meanwhile would be elected, and commands that are pasted cannot react to that.
+ */
+function meetMastersFirstSteps(
+  nodes: readonly AddressedClusterMember[],
+  forcedIds: readonly string[],
+): CommandStep[] {
+  const masters = nodes.filter(({ self }) => self.slots.length > 0);
+  const [initiator] = masters;
+  const replicas = nodes.filter((one) => !masters.includes(one));
+  if (!initiator || replicas.length === 0 || masters.every((a) => masters.every((b) => isLinked(a, b))))
+    return meetSteps(nodes, forcedIds);
+  const timeoutMs = Number(
+    initiator.node.evidence?.settings?.['cluster-node-timeout'] ?? DEFAULT_NODE_TIMEOUT_MS,
+  );
+  const masterSteps = meetSteps(masters, forcedIds);
+  return [
+    ...masterSteps.map((step) => (step === masterSteps.at(-1) ? { ...step, restMs: 3 * timeoutMs } : step)),
+    ...waitAfterLastStep([meetStep(initiator, replicas)], ALL_LINKED),
+  ];
+}
+
+export const claimSameSlot = (a: AddressedClusterMember, b: AddressedClusterMember): boolean =>
+  a !== b &&
+  a.self.slots.some(([first, last]) => b.self.slots.some(([from, to]) => first <= to && from <= last));
+
+/**
+ * When two masters that claim a slot meet, the one with the lower epoch deletes its keys. That epoch tells which data is
+ * newer only if they have been in one cluster.
+ */
+export const contestedKeys = (nodes: readonly AddressedClusterMember[]): PlannedOverwrite[] =>
+  nodes
+    .filter(({ node }) => keyCountOf(node) > 0)
+    .flatMap((loser) =>
+      nodes
+        .filter((other) => other.self.configEpoch >= loser.self.configEpoch && claimSameSlot(loser, other))
+        .map(({ node, view }) => ({
+          node: loser.node.id,
+          by: node.id,
+          needsConsent: !peersById(view).has(loser.self.id),
+        })),
+    );
+
+/**
+ * The node that most others can still reach meets the rest; gossip takes care of the others.
+ * @param forcedIds ids of nodes to meet even if they seem to be connected
+ */
+export function meetSteps(
+  nodes: readonly AddressedClusterMember[],
+  forcedIds: readonly string[],
+): CommandStep[] {
+  const incomingLinkCount = (n: AddressedClusterMember) => nodes.filter((other) => isLinked(other, n)).length;
+  const [initiator, ...others] = [...nodes].sort((a, b) => incomingLinkCount(b) - incomingLinkCount(a));
+  if (!initiator) return [];
+  const targets = others.filter(
+    (n) => forcedIds.includes(n.node.id) || !isLinked(initiator, n) || !isLinked(n, initiator),
+  );
+  const [first] = others;
+  // A node learns its own address, which it gives to clients, only by being met.
+  const hasMoved = initiator.self.ip !== '' && !isCurrentAddress(initiator.self.ip, initiator);
+  // Gossip does not restore an address that was dropped because another node answered there.
+  const peersWithDroppedAddress = ({ view }: AddressedClusterMember) =>
+    others.filter(({ self }) => peersById(view).get(self.id)?.flags.includes('noaddr'));
+  const steps = [
+    ...(first && hasMoved ? [meetStep(first, [initiator])] : []),
+    ...others.map((node) => meetStep(node, peersWithDroppedAddress(node))),
+    meetStep(initiator, targets),
+  ].filter(({ commands }) => commands.length > 0);
+  const wasForgotten = (target: AddressedClusterMember): boolean =>
+    peersById(target.view).has(initiator.self.id) && !peersById(initiator.view).has(target.self.id);
+  return waitAfterLastStep(steps, targets.some(wasForgotten) ? LINKED_AFTER_BAN : ALL_LINKED);
+}
+
+export const meetStep = (
+  initiator: AddressedClusterMember,
+  targets: readonly AddressedClusterMember[],
+): CommandStep => ({
+  kind: 'command',
+  what: text('{0} meets {1}', initiator.node.name, targets.map((g) => g.node.name).join(', ')),
+  node: initiator.ref,
+  commands: targets.map(({ node, ref: { ip, port }, self }): RedisCommand => {
+    // A node lists itself with the bus port that it announces, on which it need not listen at its own address.
+    const busPort = settingValueOf(node, 'cluster-announce-bus-port')
+      ? Number(settingValueOf(node, 'cluster-port') ?? 0)
+      : self.busPort;
+    const hasCustomBusPort = busPort > 0 && busPort !== port + CLUSTER_BUS_PORT_OFFSET;
+    return ['CLUSTER', 'MEET', ip, String(port), ...(hasCustomBusPort ? [String(busPort)] : [])];
+  }),
+});
+
+const ALL_LINKED: StepCondition = {
+  what: text('All nodes know each other’s current addresses'),
+  // Gossip changes the address of a node only once it counts as failing, which takes a node timeout.
+  withinMs: 30_000,
+  describeUnmet: (snapshot) => {
+    const members = sortedClusterMembersIn(snapshot);
+    for (const from of members)
+      for (const to of members)
+        if (!isLinked(from, to)) return `${from.node.name} is not connected to ${to.node.name}`;
+    return undefined;
+  },
+};
+
+/**
+ * How long nodes ignore a node that they were told to forget (CLUSTER_BLACKLIST_TTL). No command shows the remaining
+ * time.
+ */
+const FORGET_BAN_DURATION_MS = 60_000;
+
+const LINKED_AFTER_BAN: StepCondition = {
+  ...ALL_LINKED,
+  withinMs: FORGET_BAN_DURATION_MS + ALL_LINKED.withinMs,
+  repeatsBecause: text('Nodes ignore a node for a minute after CLUSTER FORGET, so this may take that long'),
+};
+
+/** Whether a node has a link to another one at its current address. */
+function isLinked(from: AddressedClusterMember, to: AddressedClusterMember): boolean {
+  const peer = from.view.peers.find((p) => p.id === to.self.id);
+  return from === to || (peer?.linkConnected === true && isCurrentAddress(peer.ip, to));
+}
+
+function isCurrentAddress(
+  host: string,
+  { ref, self, node: { evidence }, isOnHost }: AddressedClusterMember,
+): boolean {
+  if (host === '') return false;
+  if (host === ref.ip || host === evidence?.config?.announceIp || isOnHost?.(host)) return true;
+  if (!isIpAddress(host)) return host === self.ip || host === self.hostname;
+  return evidence?.container?.networks.some(({ address }) => address === host) ?? false;
+}
+
+interface StaleLink {
+  readonly replica: AddressedClusterMember;
+  readonly master: AddressedClusterMember;
+  readonly host: string;
+}
+
+/** Replicas that look for their master at an address that it no longer has. */
+export function findStaleLinks(nodes: readonly AddressedClusterMember[]): StaleLink[] {
+  return nodes.flatMap((replica) => {
+    const { answer } = replica.node;
+    if (answer.kind !== 'data' || answer.replication.role !== 'replica') return [];
+    const { link, syncInProgress, masterHost: host } = answer.replication;
+    if (link === 'up' || syncInProgress) return [];
+    const master = nodes.find(({ self }) => self.id === replica.self.masterId);
+    const isOnOtherAddress = master && master.ref.ip !== replica.ref.ip;
+    return isOnOtherAddress && !isCurrentAddress(host, master) ? [{ replica, master, host }] : [];
+  });
+}
+
+/** A replica that learns its master's new address by gossip goes on connecting to the old one. */
+const reconnectStep = ({ replica, master }: StaleLink): CommandStep => ({
+  kind: 'command',
+  what: text('{0} connects to {1} at its current address', replica.node.name, master.node.name),
+  node: replica.ref,
+  commands: [['CLUSTER', 'REPLICATE', master.self.id]],
+  // The cluster may have elected a new master as soon as its nodes met.
+  forgives: ['ERR To set a master', 'ERR I can only replicate'],
+});

@@ -1,0 +1,138 @@
+import type { Repair, RepairKind } from '../../core/model/rules/remedy';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { planCorrectAnnouncement } from './announcements';
+import { planForgetNodes, planSeparateTwins, planTakeOver } from './cluster';
+import {
+  planFixAddress,
+  planJoinNetwork,
+  planPublishPort,
+  planRecreate,
+  planRenewCertificates,
+} from './containers';
+import { planCreateCluster } from './create-cluster';
+import { protectData } from './discarded-data';
+import { planSeparateEpochs } from './epochs';
+import { fragmentRefusal } from './fragment-guard';
+import {
+  planFinishChange,
+  planFinishCreation,
+  planReleaseHolds,
+  planSettleAddition,
+  planSettleContainers,
+} from './left-behind';
+import { planMeetAgain } from './meet';
+import { mapPlans, type RepairOf, type RepairPlanResult, type RepairRefusal } from './repair-plan';
+import { planAnnouncePublishedPorts, planStopAnnouncingMaster } from './replica-announcements';
+import {
+  planAttachReplica,
+  planRepoint,
+  planServerSettings,
+  planSpreadMasters,
+  planSpreadReplicas,
+} from './replication';
+import { planRenewSentinelIds } from './sentinel-ids';
+import { planMonitorMaster, planResetSentinels, planSentinelSettings } from './sentinels';
+import type { KeyCounts } from './settle-slots';
+import { findSlotsRefusal, planCloseSlots, planReturnKeys, planSlotOwners } from './slots';
+import { planRebuild, planStartNodes } from './start-nodes';
+
+/**
+ * Returns why a repair is not possible right now, or undefined if it is. It is called every second, so it does no work
+ * per slot.
+ */
+export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): RepairRefusal | undefined {
+  switch (repair.kind) {
+    case 'coverSlots':
+    case 'closeSlots':
+    case 'agreeOnSlots':
+      return fragmentRefusal(repair, snapshot) ?? findSlotsRefusal(repair, snapshot);
+  }
+  const planResult = planRepair(repair, snapshot, new Map());
+  return planResult.kind === 'cannot' ? planResult : undefined;
+}
+
+/**
+ * Plans a repair: which commands go to which node, or why it is refused. Pure: the same snapshot and counts always give
+ * the same plan.
+ * @param keyCounts counts for the slots that `slotsToCount` returns
+ * @param networksWithoutFixedIps the networks in which the engine allows no fixed addresses, for `fixAddress`
+ * @param
+ * outdatedNodeIds the stopped nodes whose files lack recent writes, for `startNodes`
+ */
+export function planRepair(
+  repair: Repair,
+  snapshot: TopologySnapshot,
+  keyCounts: KeyCounts,
+  networksWithoutFixedIps: readonly string[] = [],
+  outdatedNodeIds: readonly string[] = [],
+): RepairPlanResult {
+  const planResult =
+    fragmentRefusal(repair, snapshot) ??
+    plannerOf(repair.kind)(repair, snapshot, { keys: keyCounts, networksWithoutFixedIps, outdatedNodeIds });
+  return mapPlans(planResult, (plan) => protectData(plan, snapshot));
+}
+
+/** The facts that some planners need besides the snapshot. */
+interface PlanningInputs {
+  readonly keys: KeyCounts;
+  readonly networksWithoutFixedIps: readonly string[];
+  readonly outdatedNodeIds: readonly string[];
+}
+
+type Planner<Kind extends RepairKind> = (
+  repair: RepairOf<Kind>,
+  snapshot: TopologySnapshot,
+  inputs: PlanningInputs,
+) => RepairPlanResult;
+
+const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
+  createCluster: planCreateCluster,
+  renewSentinelIds: planRenewSentinelIds,
+  coverSlots: (repair, snapshot, { keys }) => planSlotOwners(repair, snapshot, keys),
+  agreeOnSlots: (repair, snapshot, { keys }) => planSlotOwners(repair, snapshot, keys),
+  closeSlots: (repair, snapshot, { keys }) => planCloseSlots(repair, snapshot, keys),
+  returnKeys: planReturnKeys,
+  separateEpochs: planSeparateEpochs,
+  forgetNodes: planForgetNodes,
+  reintroduceNodes: planMeetAgain,
+  separateTwins: planSeparateTwins,
+  correctAnnouncement: planCorrectAnnouncement,
+  announcePublishedPorts: planAnnouncePublishedPorts,
+  stopAnnouncingMaster: planStopAnnouncingMaster,
+  takeOver: planTakeOver,
+  attachReplica: planAttachReplica,
+  spreadReplicas: planSpreadReplicas,
+  spreadMasters: planSpreadMasters,
+  monitorMaster: planMonitorMaster,
+  resetSentinels: planResetSentinels,
+  setQuorum: planSentinelSettings,
+  setSentinelTimes: planSentinelSettings,
+  setSentinelPassword: planSentinelSettings,
+  repoint: planRepoint,
+  settleContainers: planSettleContainers,
+  releaseHolds: planReleaseHolds,
+  finishCreation: planFinishCreation,
+  finishChange: planFinishChange,
+  settleAddition: planSettleAddition,
+  rebuild: planRebuild,
+  startNodes: (repair, snapshot, { outdatedNodeIds }) => planStartNodes(repair, snapshot, outdatedNodeIds),
+  unpauseNodes: (repair, snapshot, { outdatedNodeIds }) => planStartNodes(repair, snapshot, outdatedNodeIds),
+  moveSentinelFile: planRecreate,
+  recreateWithVolume: planRecreate,
+  loadModulesOnce: planRecreate,
+  fixAddress: (repair, snapshot, { networksWithoutFixedIps }) =>
+    planFixAddress(repair, snapshot, networksWithoutFixedIps),
+  publishPort: planPublishPort,
+  joinNetwork: planJoinNetwork,
+  renewCertificates: planRenewCertificates,
+  setConfig: planServerSettings,
+  allowPartialCoverage: planServerSettings,
+  setMasterPassword: planServerSettings,
+  allowPromotion: planServerSettings,
+  makeReadOnly: planServerSettings,
+  enlargeBacklog: planServerSettings,
+  enlargeReplicaBuffer: planServerSettings,
+  enablePersistence: planServerSettings,
+};
+
+const plannerOf = <Kind extends RepairKind>(kind: Kind): Planner<Kind> => PLANNERS[kind];

@@ -1,0 +1,413 @@
+import { isMerelyUnasked } from '../../core/model/health/node-health';
+import { machinesOf } from '../../core/model/machines';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { Repair } from '../../core/model/rules/remedy';
+import { majorityOf } from '../../core/model/sizes';
+import { countSlots } from '../../core/model/slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { isReadOnly } from '../../core/model/sources';
+import { type Text, text } from '../../core/model/text';
+import { keyCountOf, masterOf, observedRole, replicationOf, votingMasters } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { vitalMachines } from '../../topologies/create/placement';
+import { nodeRef, replicaOfCommand, type SwitchPlan } from '../../topologies/failover/failover-plan';
+import { planFailover, successorIn } from '../../topologies/failover/plan-failover';
+import { REWRITE_COMMAND } from '../../topologies/nodes/commands';
+import { findFailingOverSentinel, shardFor } from '../../topologies/nodes/shard-roles';
+import { checkLink } from '../links/check-link';
+import { findUnresolvedNames } from '../logs/log-causes';
+import { refuseAsNotResponding } from './by-hand';
+import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
+import { planJoinNetwork } from './containers';
+import { containerNameInsteadOf } from './lasting-addresses';
+import {
+  createRepairPlan,
+  distinctByTextKey,
+  type RepairOf,
+  type RepairPlanResult,
+  reachableMasterRef,
+  refuseForUnknownAddress,
+  refuseRepair,
+} from './repair-plan';
+import {
+  type CommandStep,
+  type ConfigValues,
+  configSetStep,
+  NO_CONFIG_FILE_ERRORS,
+  PASSWORD_PLACEHOLDER,
+  promoteStep,
+  type RepairStep,
+} from './repair-step';
+import { FULL_SYNC_TIMEOUT_MS } from './step-condition';
+
+/** Gives a master without replicas an idle node, or a replica of a master that has at least two. */
+export function planAttachReplica(
+  repair: RepairOf<'attachReplica'>,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
+  const master = clusterMasters(snapshot).find((m) => m.node.id === repair.master);
+  if (snapshot.nodes.some((node) => node.id === repair.master && isMerelyUnasked(node, snapshot)))
+    return refuseRepair(
+      text(
+        'Restart this master’s former replica, or run “CLUSTER REPLICATE” on another node to add a new replica.',
+      ),
+    );
+  if (!master) return refuseAsNotResponding(text('The master is not responding.'), [repair.master], snapshot);
+  const spareNode = findIdleMaster(snapshot, master) ?? findSurplusReplica(snapshot);
+  if (spareNode) return createRepairPlan(repair, [clusterReplicateStep(spareNode, master)]);
+  const { id, name, pod } = master.node;
+  const why = text('No spare node is available, and no master has two replicas');
+  if (isReadOnly(snapshot))
+    return refuseRepair(
+      why,
+      text('Start another server, and check again: the findings then say how to make it a replica.'),
+      pod?.isStateful && !pod.operator ? [{ kind: 'addPod', node: id }] : [],
+    );
+  return refuseRepair(
+    why,
+    text('Use {0} to create a new node.', userAction('addReplica')),
+    snapshot.origin === 'created' ? [{ kind: 'lab', command: 'add', args: ['replica', '--of', name] }] : [],
+  );
+}
+
+/** Moves replicas from the masters with the most to those with the fewest until no master has two more than another. */
+export function planSpreadReplicas(repair: Repair, snapshot: TopologySnapshot): RepairPlanResult {
+  const shards = servingMasters(snapshot).map((master) => ({
+    m: master,
+    replicas: clusterReplicasOf(snapshot, master),
+  }));
+  const steps: RepairStep[] = [];
+  for (;;) {
+    shards.sort((a, b) => b.replicas.length - a.replicas.length);
+    const fullest = shards[0];
+    const emptiest = shards.at(-1);
+    if (!fullest || !emptiest || fullest.replicas.length - emptiest.replicas.length < 2) break;
+    const movedReplica = fullest.replicas.pop();
+    if (!movedReplica) break;
+    emptiest.replicas.push(movedReplica);
+    steps.push(clusterReplicateStep(movedReplica, emptiest.m));
+  }
+  return steps.length === 0
+    ? refuseRepair(text('The replicas that respond are already distributed evenly.'))
+    : createRepairPlan(repair, steps);
+}
+
+interface Handover {
+  readonly from: NodeSnapshot;
+  readonly to: NodeSnapshot;
+}
+
+/**
+ * Finds the failovers that take one master off a machine without making another machine vital. If the successor's
+ * machine has no room, one of that machine's masters fails over first.
+ */
+function findHandoversOffMachine(
+  machine: string,
+  masters: readonly NodeSnapshot[],
+  snapshot: TopologySnapshot,
+  visitedMachines: string[],
+): Handover[] | undefined {
+  const machineOf = ({ container }: NodeSnapshot): string => container?.machine ?? '';
+  const mastersOnMachine = masters.filter(
+    (one) => machineOf(one) === machine && observedRole(one) === 'master',
+  );
+  const handovers = mastersOnMachine.flatMap((from) => {
+    const shard = shardFor(snapshot, from.id);
+    return machinesOf(snapshot.nodes).flatMap((otherMachine) => {
+      const to =
+        shard &&
+        otherMachine !== machine &&
+        successorIn(shard, snapshot, (one) => machineOf(one) === otherMachine);
+      return to ? [{ from, to: to.node }] : [];
+    });
+  });
+  const hasRoom = ({ from, to }: Handover): boolean => {
+    const mastersAfter = masters.map((one) => (one === from ? to : one));
+    return !vitalMachines(mastersAfter, majorityOf(masters.length)).includes(machineOf(to));
+  };
+  const directHandover = handovers.find(hasRoom);
+  if (directHandover) return [directHandover];
+  for (const handover of handovers) {
+    const nextMachine = machineOf(handover.to);
+    if (visitedMachines.includes(nextMachine)) continue;
+    visitedMachines.push(nextMachine);
+    const earlierHandovers = findHandoversOffMachine(nextMachine, masters, snapshot, visitedMachines);
+    if (earlierHandovers) return [...earlierHandovers, handover];
+  }
+  return undefined;
+}
+
+/** Fails over masters until a majority of them would survive the failure of any machine. */
+export function planSpreadMasters(
+  repair: RepairOf<'spreadMasters'>,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
+  let masters = votingMasters(snapshot);
+  const majority = majorityOf(masters.length);
+  const failovers: SwitchPlan[] = [];
+  for (;;) {
+    const [crowdedMachine] = vitalMachines(masters, majority);
+    if (crowdedMachine === undefined) break;
+    const handovers = findHandoversOffMachine(crowdedMachine, masters, snapshot, [crowdedMachine]);
+    if (!handovers)
+      return refuseRepair(
+        text('Failovers alone cannot spread the masters over more machines'),
+        text('Use at least 3 machines, and add shards or replicas on them.'),
+      );
+    for (const { from, to } of handovers) {
+      const failover = planFailover(snapshot, to.id);
+      if (failover.kind === 'cannot') return refuseRepair(failover.why);
+      failovers.push(failover);
+      masters = masters.map((one) => (one === from ? to : one));
+    }
+  }
+  if (failovers.length === 0) return refuseRepair(text('The masters are already on different machines.'));
+  return createRepairPlan(
+    repair,
+    failovers.map((failover) => promoteStep('failOver', failover)),
+    distinctByTextKey(failovers.flatMap(({ consequences }) => consequences)),
+  );
+}
+
+const servingMasters = (snapshot: TopologySnapshot) =>
+  clusterMasters(snapshot).filter((m) => countSlots(m.self.slots) > 0);
+
+const clusterReplicasOf = (snapshot: TopologySnapshot, master: AddressedClusterMember) =>
+  sortedClusterMembersIn(snapshot).filter(
+    (n) => observedRole(n.node) === 'replica' && n.self.masterId === master.self.id,
+  );
+
+/** A master without slots, keys and replicas, which can become a replica itself. */
+function findIdleMaster(
+  snapshot: TopologySnapshot,
+  excluded: AddressedClusterMember,
+): AddressedClusterMember | undefined {
+  return clusterMasters(snapshot).find(
+    (master) =>
+      master.self.id !== excluded.self.id &&
+      countSlots(master.self.slots) === 0 &&
+      keyCountOf(master.node) === 0 &&
+      clusterReplicasOf(snapshot, master).length === 0,
+  );
+}
+
+/** A replica of the master that has the most, if it has at least two. */
+function findSurplusReplica(snapshot: TopologySnapshot): AddressedClusterMember | undefined {
+  const [largestGroup] = servingMasters(snapshot)
+    .map((m) => clusterReplicasOf(snapshot, m))
+    .sort((a, b) => b.length - a.length);
+  return largestGroup && largestGroup.length >= 2 ? largestGroup.at(-1) : undefined;
+}
+
+export function clusterReplicateStep(
+  replica: AddressedClusterMember,
+  master: AddressedClusterMember,
+): RepairStep {
+  return {
+    kind: 'command',
+    what: text('{0} becomes a replica of {1}', replica.node.name, master.node.name),
+    node: replica.ref,
+    commands: [['CLUSTER', 'REPLICATE', master.self.id]],
+    until: {
+      what: text('{0} has caught up with {1}', replica.node.name, master.node.name),
+      withinMs: FULL_SYNC_TIMEOUT_MS,
+      describeUnmet: (latest) => {
+        const currentReplica = sortedClusterMembersIn(latest).find((c) => c.self.id === replica.self.id);
+        const replication = currentReplica && replicationOf(currentReplica.node);
+        const link = replication?.role === 'replica' ? replication.link : 'not a replica';
+        const followsMaster = currentReplica?.self.masterId === master.self.id;
+        if (!followsMaster || link !== 'up') return `${replica.node.name}: link ${link}`;
+        const unawareNode = sortedClusterMembersIn(latest).find(
+          (c) => c.view.peers.find((p) => p.id === replica.self.id)?.masterId !== master.self.id,
+        );
+        return unawareNode && `${unawareNode.node.name} does not know it yet`;
+      },
+    },
+  };
+}
+
+/** Points replicas to another master. */
+export function planRepoint(repair: RepairOf<'repoint'>, snapshot: TopologySnapshot): RepairPlanResult {
+  if (snapshot.shape === 'cluster')
+    return refuseRepair(
+      text(
+        'In a cluster, a replica identifies its master by node id, so it cannot be pointed at an address.',
+      ),
+    );
+  const failingOverName = findFailingOverSentinel(snapshot);
+  if (failingOverName !== undefined)
+    return refuseRepair(text('{0} is failing over: wait until the failover has finished', failingOverName));
+  const master = snapshot.nodes.find((n) => n.id === repair.master);
+  if (!master || observedRole(master) !== 'master')
+    return refuseAsNotResponding(text('The master is not responding.'), [repair.master], snapshot);
+  const masterRef = reachableMasterRef(snapshot, master);
+  if (masterRef.ip === '') return refuseForUnknownAddress(masterRef.name);
+  const replicas = snapshot.nodes.filter((n) => repair.replicas.includes(n.id) && n.answer.kind === 'data');
+  if (replicas.length === 0)
+    return refuseAsNotResponding(text('None of these nodes is responding'), repair.replicas, snapshot);
+  return createRepairPlan(
+    repair,
+    replicas.flatMap((replica) => {
+      const target =
+        masterRefByCurrentName(replica, master) ??
+        masterRefByNameToSave(replica, master, masterRef, snapshot) ??
+        (cannotResolve(replica, masterRef.ip) ? nodeRef(master) : masterRef);
+      const passwordSteps = masterPasswordSteps(replica, master);
+      const dialed = { host: target.ip, port: target.port };
+      const obstacle = checkLink({ kind: 'replication', from: replica, to: master, dialed }, snapshot);
+      const { until, ...stepWithoutWait } = replicaOfStep(replica, target);
+      // Waiting for the link would be in vain if it needs another repair, which the next round makes.
+      const isBlocked =
+        obstacle &&
+        'kind' in obstacle.remedy &&
+        !(obstacle.aspect === 'noPassword' && passwordSteps.length > 0);
+      return [
+        ...(obstacle?.aspect === 'network' ? joinNetworkSteps(replica, master, target.ip, snapshot) : []),
+        ...passwordSteps,
+        isBlocked ? stepWithoutWait : { ...stepWithoutWait, until },
+      ];
+    }),
+  );
+}
+
+/**
+ * Connects a replica to the network on which its master has an address. That comes first, because a replica that has
+ * dialed an unreachable master tries again only after `repl-timeout`.
+ */
+function joinNetworkSteps(
+  replica: NodeSnapshot,
+  master: NodeSnapshot,
+  ip: string,
+  snapshot: TopologySnapshot,
+): RepairStep[] {
+  const network = master.evidence?.container?.networks.find(({ address }) => address === ip)?.name;
+  if (network === undefined) return [];
+  const planResult = planJoinNetwork({ kind: 'joinNetwork', nodes: [replica.id], network }, snapshot);
+  return planResult.kind === 'repair' ? planResult.steps.map(({ until, ...step }) => step) : [];
+}
+
+/** Whether a replica has just failed to resolve this name, with or without the usual domain. */
+function cannotResolve({ pod, evidence }: NodeSnapshot, host: string): boolean {
+  const failedNames = findUnresolvedNames(evidence?.log ?? []);
+  return pod !== undefined && (failedNames.has(host) || failedNames.has(`${host}.cluster.local`));
+}
+
+/** The master under the name that a replica already has for it, which outlasts an address. */
+function masterRefByCurrentName({ answer }: NodeSnapshot, master: NodeSnapshot): NodeRef | undefined {
+  if (answer.kind !== 'data' || answer.replication.role !== 'replica') return undefined;
+  const { masterHost, masterPort } = answer.replication;
+  const isOnlyPortWrong =
+    masterPort !== master.port && master.evidence?.container?.names?.includes(masterHost);
+  return isOnlyPortWrong ? { ...nodeRef(master), ip: masterHost } : undefined;
+}
+
+/**
+ * The master under a name, if the replica saves its master's address into its owner's file, where an assigned IP
+ * address must not end up. Replicas from Compose get a patch instead.
+ */
+function masterRefByNameToSave(
+  replica: NodeSnapshot,
+  master: NodeSnapshot,
+  masterRef: NodeRef,
+  { origin, shape }: TopologySnapshot,
+): NodeRef | undefined {
+  const hasOwnersFile =
+    origin === 'discovered' && replica.evidence?.configFile && !replica.container?.service;
+  const name =
+    hasOwnersFile && shape === 'replication' && containerNameInsteadOf(masterRef.ip, replica, master);
+  return name ? { ...masterRef, ip: name } : undefined;
+}
+
+export const replicaOfStep = (node: NodeSnapshot, master: NodeRef): CommandStep => ({
+  kind: 'command',
+  what: text('{0} follows {1}', node.name, master.name),
+  node: nodeRef(node),
+  commands: [replicaOfCommand(master), REWRITE_COMMAND],
+  follows: master.id,
+  forgives: NO_CONFIG_FILE_ERRORS,
+  until: {
+    what: text('{0} is connected to {1}', node.name, master.name),
+    withinMs: FULL_SYNC_TIMEOUT_MS,
+    describeUnmet: (latest) => {
+      const currentNode = latest.nodes.find(({ id }) => id === node.id);
+      const replication = currentNode && replicationOf(currentNode);
+      const followsMaster = currentNode && masterOf(currentNode, latest)?.id === master.id;
+      if (replication?.role === 'replica' && followsMaster && replication.link === 'up') return undefined;
+      return `${node.name}: ${replication?.role === 'replica' ? `link ${replication.link}` : 'not a replica'}`;
+    },
+  },
+});
+
+/** Gives a node the password that its future master requires, unless it is known to have one. */
+export function masterPasswordSteps(node: NodeSnapshot, master: NodeSnapshot): CommandStep[] {
+  const { unnamed = 'open' } = master.evidence?.config?.access ?? {};
+  if (unnamed === 'open' || node.evidence?.config?.masterLogin) return [];
+  return [
+    configSetStep(nodeRef(node), text('{0} gets the master’s password', node.name), {
+      masterauth: PASSWORD_PLACEHOLDER,
+    }),
+  ];
+}
+
+type ServerSettingRepair = RepairOf<
+  | 'setConfig'
+  | 'allowPartialCoverage'
+  | 'setMasterPassword'
+  | 'allowPromotion'
+  | 'makeReadOnly'
+  | 'enlargeBacklog'
+  | 'enlargeReplicaBuffer'
+  | 'enablePersistence'
+>;
+
+/** Twice the default limits, which lets a full sync of a larger dataset succeed. */
+const REPLICA_BUFFER_LIMITS = 'replica 536870912 268435456 120';
+
+/** Changes settings at run time and saves them to the configuration file, if there is one. */
+export function planServerSettings(
+  repair: ServerSettingRepair,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
+  const ids = 'nodes' in repair ? repair.nodes : [repair.node];
+  const nodes = snapshot.nodes.filter((n) => ids.includes(n.id) && n.answer.kind === 'data');
+  if (nodes.length === 0)
+    return refuseAsNotResponding(text('None of these nodes is responding'), ids, snapshot);
+  const steps = nodes.map((node) => {
+    const what =
+      snapshot.origin === 'created'
+        ? text('The configuration of {0} is changed and saved', node.name)
+        : text('The configuration of {0} is changed', node.name);
+    return configSetStep(nodeRef(node), what, settingsFor(repair, node));
+  });
+  return createRepairPlan(repair, steps, COSTS[repair.kind]);
+}
+
+function settingsFor(repair: ServerSettingRepair, node: NodeSnapshot): ConfigValues {
+  switch (repair.kind) {
+    case 'setConfig':
+      return repair.settings;
+    case 'allowPartialCoverage':
+      return { 'cluster-require-full-coverage': 'no' };
+    case 'setMasterPassword':
+      // The password belongs to the default user, so a configured user name must be removed.
+      return {
+        ...(node.evidence?.config?.masterLogin?.user && { masteruser: '' }),
+        masterauth: PASSWORD_PLACEHOLDER,
+      };
+    case 'allowPromotion':
+      return { 'replica-priority': '100' };
+    case 'makeReadOnly':
+      return { 'replica-read-only': 'yes' };
+    case 'enlargeBacklog':
+      return { 'repl-backlog-size': String(repair.bytes) };
+    case 'enlargeReplicaBuffer':
+      return { 'client-output-buffer-limit': REPLICA_BUFFER_LIMITS };
+    case 'enablePersistence':
+      return { appendonly: 'yes' };
+  }
+}
+
+const COSTS: Partial<Record<ServerSettingRepair['kind'], readonly Text[]>> = {
+  allowPartialCoverage: [text('Commands for unassigned slots still fail; the others work.')],
+  makeReadOnly: [text('Data written directly to the replica stays until its next full synchronization.')],
+};

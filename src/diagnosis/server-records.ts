@@ -1,0 +1,31 @@
+import type { AclLogEntry } from '../core/model/observed/evidence';
+import { type EvidenceLine, evidenceLine, observationLine } from '../core/model/rules/rule';
+import type { NodeSnapshot } from '../core/model/snapshot';
+
+// Servers keep their records after a fault has been corrected. So a record never raises an alarm by itself: it only
+// explains a problem that is there now.
+
+/** A sentinel whose login fails tries again after 15 s. */
+const MAX_REFUSAL_AGE_SECONDS = 20;
+
+export const recentAclRefusals = ({ evidence }: NodeSnapshot): AclLogEntry[] =>
+  (evidence?.aclLog ?? []).filter(({ ageSeconds }) => ageSeconds <= MAX_REFUSAL_AGE_SECONDS);
+
+export const aclRefusalLine = (
+  node: NodeSnapshot,
+  { reason, object, user, host, count }: AclLogEntry,
+): EvidenceLine =>
+  evidenceLine(
+    node,
+    `ACL LOG: reason ${reason}, object ${object}, ${user ? `username ${user}, ` : ''}count ${count}, addr=${host}`,
+  );
+
+/** Evidence of all that a node has lately refused, to any client. */
+export const recentRefusalLines = (node: NodeSnapshot): EvidenceLine[] => [
+  ...recentAclRefusals(node)
+    .slice(0, 2)
+    .map((entry) => aclRefusalLine(node, entry)),
+  ...Object.entries(node.evidence?.newErrors ?? {}).map(([name, count]) =>
+    observationLine(node, `${name} has just risen by ${count}`),
+  ),
+];

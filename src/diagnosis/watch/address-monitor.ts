@@ -1,0 +1,275 @@
+import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import type { PodFacts } from '../../core/model/observed/pod-facts';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { Emitter } from '../../core/model/util/emitter';
+import { pollIntervalMs } from '../../core/monitor/polling';
+import type { TopologySource } from '../../core/monitor/roles';
+import { Store } from '../../core/monitor/store';
+import { Viewers } from '../../core/monitor/viewers';
+import type { NodeConnection } from '../../core/redis/connection';
+import type { ServerTarget } from '../../core/redis/dial';
+import type { EngineSessions } from '../../core/sessions/engine-sessions';
+import type { AddressAccess, SurveyOptions } from '../addresses/address-entry';
+import type { AddressSurvey } from '../addresses/address-survey';
+import type { NamespaceEntry } from '../kubernetes/kubectl';
+import type { PodSurvey } from '../kubernetes/pod-survey';
+
+/**
+ * A set of servers that are only read: those found from an address, or the pods of a namespace. The id of each of its
+ * topologies is the survey's id, or begins with that id and an @. A survey's id contains neither an @ nor a slash.
+ */
+type ServerSurvey = AddressSurvey | PodSurvey;
+
+export interface SavedAddressAccess extends AddressAccess {
+  /** Why the logins could not be read. The servers are then watched without them. */
+  readonly loginReadError?: string;
+}
+
+interface AddressMonitorOptions {
+  readonly log: Log;
+  /** Time between two rounds of polling, ms; default 1000. */
+  readonly intervalMs?: () => number;
+  /** Loads the addresses that were watched when the last window closed. */
+  readonly loadSavedAddresses?: () => Promise<readonly SavedAddressAccess[]>;
+  readonly loadSavedNamespaces?: () => readonly NamespaceEntry[];
+}
+
+/** Answers that arrive within this time are published together. */
+const PUBLISH_DELAY_MS = 50;
+
+/** Keeps a store current for servers that are watched by address or in Kubernetes. They are only read. */
+export class AddressMonitor implements TopologySource {
+  readonly store = new Store();
+  readonly log: Log;
+  readonly now = Date.now;
+  readonly #viewers = new Viewers();
+  readonly #attentionChanged = new Emitter();
+  readonly onViewersChange = this.#attentionChanged.subscribe;
+  readonly #options: AddressMonitorOptions;
+  readonly #surveys = new Map<string, ServerSurvey>();
+  /** The states that the namespaces' rows showed at the last change of the list. */
+  #namespaceStates = '';
+  #loading: Promise<void> | undefined;
+  #hasLoaded = false;
+  /** Why some saved logins could not be read the last time. */
+  #loginReadError: string | undefined;
+  #pollTimer: NodeJS.Timeout | undefined;
+  #publishTimer: NodeJS.Timeout | undefined;
+
+  constructor(options: AddressMonitorOptions) {
+    this.log = options.log;
+    this.#options = options;
+    this.store.setEngine({ kind: 'ready', name: '', version: '' });
+  }
+
+  /** Creates a survey that has not queried any server yet. Pass it to {@link watch}, or dispose of it. */
+  async createAddressSurvey(access: AddressAccess): Promise<AddressSurvey> {
+    const { AddressSurvey } = await import('../evidence/diagnosis-rules');
+    return new AddressSurvey(access, this.#surveyOptions());
+  }
+
+  /** Like {@link createAddressSurvey}, for the pods of a namespace. @throws Failure if its selector is not valid */
+  async createPodSurvey(entry: NamespaceEntry): Promise<PodSurvey> {
+    const { PodSurvey } = await import('../evidence/diagnosis-rules');
+    return new PodSurvey(entry, this.#surveyOptions());
+  }
+
+  get surveys(): readonly ServerSurvey[] {
+    return [...this.#surveys.values()];
+  }
+
+  get podSurveys(): readonly PodSurvey[] {
+    return this.surveys.filter((survey) => 'entry' in survey);
+  }
+
+  /** The survey that a topology or a node belongs to, even if the survey has not found it yet. */
+  surveyOf(id: string): ServerSurvey | undefined {
+    return this.#surveys.get(id.replace(/[@/].*/s, ''));
+  }
+
+  /** Watches a survey's servers, in place of those with the same address or namespace. */
+  watch(survey: ServerSurvey): void {
+    this.#surveys.get(survey.id)?.dispose();
+    this.#surveys.set(survey.id, survey);
+    this.#publish();
+    this.#poll();
+  }
+
+  unwatch(surveyId: string): void {
+    this.#surveys.get(surveyId)?.dispose();
+    this.#surveys.delete(surveyId);
+    this.#publish();
+  }
+
+  /** Shows the saved addresses, unless that has been done. */
+  relist(): Promise<void> {
+    this.#loading ??= this.#load().finally(() => {
+      // The next call retries whatever could not be read.
+      if (!this.#hasLoaded || this.#loginReadError !== undefined) this.#loading = undefined;
+    });
+    return this.#loading;
+  }
+
+  /** Starts again at the seeds, which forgets servers that have left. @throws Failure if saved logins cannot be read */
+  async refresh(): Promise<void> {
+    await this.relist();
+    await Promise.all(
+      this.surveys.map(async (previous) => {
+        if ('entry' in previous) return previous.refresh();
+        const { entry, logins } = previous.access;
+        const known = previous.routes.filter(({ lastAnswer }) => lastAnswer).map(({ name }) => name);
+        const survey = await this.createAddressSurvey({
+          logins,
+          entry: known.length > 0 ? { ...entry, known } : entry,
+        });
+        await survey.poll();
+        if (this.#surveys.get(previous.id) === previous && survey.routes.some(({ lastAnswer }) => lastAnswer))
+          this.watch(survey);
+        else survey.dispose();
+      }),
+    );
+    if (this.#loginReadError !== undefined)
+      throw new Failure(text('The saved passwords of servers watched by address could not be read'), {
+        why: this.#loginReadError,
+        next: text('Unlock the keyring of your system and refresh, or add the servers again.'),
+      });
+  }
+
+  async queryNodes(topologyId: string): Promise<TopologySnapshot | undefined> {
+    await this.surveyOf(topologyId)?.poll();
+    this.#publish();
+    return this.store.get(topologyId);
+  }
+
+  setViewing(viewerId: string, topologyId: string | undefined): void {
+    this.#viewers.set(viewerId, topologyId);
+    this.#attentionChanged.emit();
+    this.#poll();
+    if (topologyId !== undefined)
+      this.relist().catch((error: unknown) => this.log.error(`saved addresses: ${errorMessage(error)}`));
+  }
+
+  isViewed(topologyId: string): boolean {
+    return this.#viewers.isViewing(topologyId);
+  }
+
+  targetTo(nodeId: string): ServerTarget | undefined {
+    const route = this.#findRoute(nodeId);
+    if (!(route && 'isShared' in route && route.isShared)) return route?.target;
+    // A command that is sent to a shared address could reach any of its servers.
+    const clientOptions =
+      route.target.clientOptions?.with(1, 'HOST-OF-THIS-SERVER').with(3, 'PORT-OF-THIS-SERVER') ?? [];
+    return { ...route.target, clientOptions };
+  }
+
+  async connectionTo(nodeId: string): Promise<NodeConnection> {
+    return requireExisting(this.#findRoute(nodeId)).connection;
+  }
+
+  /** The end of the output of a node in a pod. @throws Failure */
+  outputOf(nodeId: string): Promise<string> {
+    const { survey, pod } = this.findPodOf(nodeId);
+    return survey.outputOf(pod);
+  }
+
+  /** @throws Failure */
+  findPodOf(nodeId: string): { readonly survey: PodSurvey; readonly pod: PodFacts } {
+    const survey = this.surveyOf(nodeId);
+    const pod = this.store.findNode(nodeId)?.node.pod;
+    if (!pod || !survey || !('entry' in survey)) throw new Failure(text('This node no longer exists.'));
+    return { survey, pod };
+  }
+
+  dispose(): void {
+    this.#viewers.clear();
+    this.#attentionChanged.dispose();
+    clearTimeout(this.#pollTimer);
+    clearTimeout(this.#publishTimer);
+    for (const survey of this.#surveys.values()) survey.dispose();
+    this.#surveys.clear();
+  }
+
+  async #load(): Promise<void> {
+    if (!this.#hasLoaded)
+      for (const entry of this.#options.loadSavedNamespaces?.() ?? [])
+        this.watch(await this.createPodSurvey(entry));
+    const saved = (await this.#options.loadSavedAddresses?.()) ?? [];
+    for (const { entry, logins } of saved) {
+      const survey = await this.createAddressSurvey({ entry, logins });
+      const watchedSurvey = this.#surveys.get(survey.id);
+      // A later attempt only supplies missing logins: the user may have added or removed servers meanwhile.
+      if (
+        watchedSurvey && 'access' in watchedSurvey
+          ? watchedSurvey.access.logins.length === 0 && logins.length > 0
+          : !this.#hasLoaded
+      )
+        this.watch(survey);
+      else survey.dispose();
+    }
+    this.#hasLoaded = true;
+    this.#loginReadError = saved.find(({ loginReadError }) => loginReadError !== undefined)?.loginReadError;
+    if (this.#loginReadError !== undefined)
+      this.log.warn(`saved addresses, reading logins: ${this.#loginReadError}`);
+    this.#publish();
+  }
+
+  #surveyOptions(): SurveyOptions {
+    const onAnswer = (): void => {
+      this.#publishTimer ??= setTimeout(() => this.#publish(), PUBLISH_DELAY_MS);
+    };
+    return { log: this.log, now: this.now, onAnswer };
+  }
+
+  #findRoute(nodeId: string): ServerSurvey['routes'][number] | undefined {
+    const listedNode = this.store.findNode(nodeId);
+    return listedNode && this.surveyOf(nodeId)?.routeTo(listedNode.node.name);
+  }
+
+  #poll(): void {
+    clearTimeout(this.#pollTimer);
+    const viewedSurveys = this.surveys.filter(({ id }) => this.#viewers.isViewingAnyUnder(id));
+    if (viewedSurveys.length === 0) return;
+    for (const survey of viewedSurveys) void survey.poll();
+    const serverCount = viewedSurveys.reduce((sum, { routes }) => sum + routes.length, 0);
+    this.#pollTimer = setTimeout(
+      () => this.#poll(),
+      pollIntervalMs(this.#options.intervalMs?.() ?? 1000, serverCount),
+    );
+  }
+
+  #publish(): void {
+    clearTimeout(this.#publishTimer);
+    this.#publishTimer = undefined;
+    const { store } = this;
+    const topologies = this.surveys.flatMap((survey) => survey.topologies());
+    const previousStates = this.#namespaceStates;
+    this.#namespaceStates = this.podSurveys
+      .map(({ id, listError, podCount }) => `${id} ${listError?.message} ${podCount && 1}`)
+      .join();
+    if (
+      store.listed &&
+      previousStates === this.#namespaceStates &&
+      structureKeyOf(topologies) === structureKeyOf(store.topologies)
+    )
+      for (const { id, nodes } of topologies) store.setNodes(id, nodes);
+    else
+      store.setTopologies(
+        topologies.map((one) => ({ ...one, revision: (store.get(one.id)?.revision ?? 0) + 1 })),
+      );
+  }
+}
+
+const structureKeyOf = (topologies: readonly TopologySnapshot[]): string =>
+  topologies
+    .map(
+      ({ shape, maybeSentinels, sharedAddresses, silentAddresses, doubt, nodes }) =>
+        `${shape} ${maybeSentinels} ${sharedAddresses} ${silentAddresses} ${doubt?.about} ${nodes.map(({ id }) => id)}`,
+    )
+    .sort()
+    .join();
+
+/** The monitor of the servers that a window watches by address, if it has one. */
+export const addressMonitorOf = ({ addressSession }: EngineSessions): AddressMonitor | undefined =>
+  addressSession?.monitor instanceof AddressMonitor ? addressSession.monitor : undefined;

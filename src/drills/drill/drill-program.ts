@@ -1,0 +1,229 @@
+import type { Application } from '../../core/application';
+import { Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
+import type { DrillReport } from '../../core/model/observed/drill-report';
+import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { OperationContext } from '../../core/model/operation-context';
+import { KNOWN_BLOCKING_COMMANDS } from '../../core/model/parse/command-flags';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { onlyMaster } from '../../core/model/topology';
+import { faultNamed } from '../faults/fault-names';
+import type { BackgroundProgram } from '../programs/child-program';
+import type { ForwardedAccess } from '../programs/forward-nodes';
+import { MIN_NOTICEABLE_OUTAGE_MS } from '../programs/program-impact';
+import { type AddProgramRun, proposeDrill } from './drill';
+import type { DrillWork } from './run-drill';
+import { runningDrills, withDrillTracker } from './running-drills';
+import {
+  connectionsInBaseline,
+  firstCommandTimeoutMs,
+  hasProgramConnected,
+  readProgramBaseline,
+  type StartingProgram,
+  waitForProgram,
+} from './with-programs/await-program';
+import { type ConnectionHelp, withConnectionHint } from './with-programs/connection-hint';
+import type { DrilledEndpoint, DrilledPrograms } from './with-programs/drill-observers';
+import { NonClusterClientDetector } from './with-programs/plain-client';
+import { markStillRunning } from './with-programs/program-run';
+import { RequestLoad, type RequestLoadOptions } from './with-programs/request-load';
+
+/** How long an offered URL may take to answer. Its server has said that it listens. */
+const OFFERED_URL_TIMEOUT_MS = 10_000;
+
+/** A program that is started for a drill. */
+export interface ProgramToDrill extends ConnectionHelp {
+  /** Starts the program with the addresses of `proxy`. @throws Failure */
+  start(): Promise<BackgroundProgram>;
+  /** The endpoint or forwarders that the program is told to connect to instead of the nodes, if any. */
+  readonly proxy: DrilledEndpoint | ForwardedAccess | undefined;
+  /** The title of the program's framework in the catalog, if the user has told us. */
+  readonly builtWith?: string | undefined;
+  /** The URL at which the program gets requests, if it is a web server. */
+  readonly url: URL | undefined;
+  readonly requestOptions?: RequestLoadOptions;
+  /** How to give a URL, for a program that does nothing without one. */
+  readonly urlAdvice: Text;
+  /** Asks for a URL while a program without one is idle. Undefined: go on waiting. @param until withdraws the question */
+  offerUrl?(until: AbortSignal): Promise<URL | undefined>;
+  /** Called if the program does not get to work. @param isIdle false if it has exited, or cannot use a cluster */
+  noteUnusable?(isIdle: boolean): void;
+}
+
+export type ProgramWork = OperationContext & Pick<DrillWork, 'deadline' | 'watchMs' | 'isDisposable'>;
+
+/** A program that works with a topology. No fault may begin before it is steady. */
+interface WorkingProgram extends StartingProgram {
+  readonly through: DrilledPrograms;
+  /** Waits for the program's last requests, and adds its state to a result. */
+  readonly finish: AddProgramRun;
+}
+
+/**
+ * Starts a program, calls `use` once it works with the topology, and then stops it, however that ends.
+ * @throws Failure, Cancelled
+ */
+export async function withWorkingProgram<T>(
+  app: Application,
+  topology: TopologySnapshot,
+  program: ProgramToDrill,
+  work: ProgramWork,
+  use: (program: WorkingProgram) => Promise<T>,
+): Promise<T> {
+  const { command, start, proxy, url, urlAdvice, builtWith } = program;
+  const isEndpoint = proxy && 'endpoint' in proxy;
+  const traffic = isEndpoint ? proxy.endpoint.traffic : proxy?.forwarders.traffic;
+  traffic?.forgetEndedPrograms(Date.now());
+  const baseline = await readProgramBaseline({ monitor: app.monitor, topology, traffic });
+  throwIfCancelled(work.signal);
+  const detector = new NonClusterClientDetector(app, topology, traffic);
+  await detector.start();
+  const { exited, stop } = await start().catch((error: unknown) => {
+    detector.stop();
+    throw error;
+  });
+  let load = url && new RequestLoad(url, program.requestOptions);
+  const waitForWork = async (): Promise<StartingProgram> => {
+    const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited, detector.detected]) };
+    if (!load) {
+      const waitUnlessAborted = (ended: AbortSignal): Promise<StartingProgram> =>
+        waitForProgram(baseline, urlAdvice, { ...work, signal: AbortSignal.any([untilExit.signal, ended]) });
+      const programOrUrl = await waitForWorkOrUrl(waitUnlessAborted, program);
+      if (!(programOrUrl instanceof URL)) return programOrUrl;
+      load = new RequestLoad(programOrUrl, program.requestOptions);
+    }
+    await load.start(url ? firstCommandTimeoutMs(work.deadline) : OFFERED_URL_TIMEOUT_MS, untilExit);
+    return waitForProgram(baseline, text('Choose a URL that makes your program use Redis.'), untilExit);
+  };
+  let wasCanceled = false;
+  const finish: AddProgramRun = async (result) => {
+    wasCanceled = work.signal.aborted;
+    const earlyRecoverySignal = result.demotedEarly ? AbortSignal.any([work.signal, exited]) : undefined;
+    const { at, lastedMs } = result;
+    const hasHung = lastedMs !== undefined && result.programs?.some(({ hung }) => hung);
+    const requests = wasCanceled
+      ? undefined
+      : await load?.finish(at, earlyRecoverySignal, hasHung ? at + lastedMs : undefined);
+    const exitCode = exited.aborted ? Number(exited.reason) : undefined;
+    const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
+    const withRequests = (impact: ProgramImpact): ProgramImpact =>
+      requests?.endedLimited ? withRateLimit(impact, requests.summary.longestOutageMs) : impact;
+    const programs = result.programs?.map((impact) =>
+      impact.command || connectionsInBaseline(baseline, impact) === 0
+        ? { ...withRequests(markStillRunning(impact, run)), ...(builtWith && { builtWith }) }
+        : impact,
+    );
+    return { ...result, programs, run };
+  };
+  let unusable: { readonly isIdle: boolean } | undefined;
+  const explainExit = async (error: unknown): Promise<never> => {
+    if (work.signal.aborted) throw error;
+    const redirectionFailure = await detector.findFailure(command);
+    unusable = { isIdle: !redirectionFailure && !exited.aborted };
+    if (redirectionFailure || !exited.aborted) throw redirectionFailure ?? error;
+    throw new Failure(text('{0} exited with code {1} before the drill began', command, exited.reason), {
+      next: text(
+        'A drill needs a program that keeps running and using the topology until the program is told to stop.',
+      ),
+    });
+  };
+  try {
+    const isConnected = async (): Promise<boolean> =>
+      (await detector.findFailure(command)) !== undefined || hasProgramConnected(baseline);
+    const waiting = waitForWork().catch(explainExit);
+    const starting = await withConnectionHint(waiting, program, isConnected, work.signal);
+    detector.noteWorking();
+    const steady = starting.steady.catch(explainExit).finally(() => detector.stop());
+    // The promise may reject before `use` awaits it, or after `use` has failed for a reason of its own.
+    steady.catch(() => {});
+    const through = isEndpoint ? { ...proxy, exited } : { traffic, exited };
+    const result = await use({ steady, finish, through });
+    // A program that was given no time to come back cannot be judged.
+    if (wasCanceled) throw new Cancelled();
+    return result;
+  } finally {
+    // This comes before the program is stopped, which would look like an exit of its own.
+    if (unusable) program.noteUnusable?.(unusable.isIdle);
+    detector.stop();
+    load?.stop();
+    await stop();
+  }
+}
+
+/** Waits for a program to work by itself, or for the user to give it a URL, and ends whichever is left. */
+async function waitForWorkOrUrl(
+  wait: (ended: AbortSignal) => Promise<StartingProgram>,
+  { offerUrl }: ProgramToDrill,
+): Promise<StartingProgram | URL> {
+  const waitController = new AbortController();
+  const offerController = new AbortController();
+  const working = wait(waitController.signal);
+  if (!offerUrl) return working;
+  const offeredUrl = offerUrl(offerController.signal).then<StartingProgram | URL>((url) => url ?? working);
+  const programOrUrl = await Promise.race([working, offeredUrl]).finally(() => offerController.abort());
+  if (programOrUrl instanceof URL) {
+    waitController.abort();
+    await Promise.allSettled([working.then(({ steady }) => steady)]);
+  }
+  return programOrUrl;
+}
+
+interface ProgramDrillOptions {
+  readonly fault: string;
+  readonly holdMs?: number;
+  /** The master to break, whether or not the program uses it. */
+  readonly victim?: string | undefined;
+}
+
+/** Starts a program, breaks a master that it uses, and stops it. @throws Failure, Cancelled */
+export async function drillProgram(
+  app: Application,
+  topology: TopologySnapshot,
+  program: ProgramToDrill,
+  { fault, holdMs, victim }: ProgramDrillOptions,
+  operation: ProgramWork,
+  report?: (line: Text) => void,
+): Promise<DrillReport> {
+  if (runningDrills.get(topology.id))
+    throw new Failure(text('A failure drill on {0} is already running', topology.name), {
+      remedies: ['retry'],
+    });
+  const initialState = { stage: 'starting', fault: faultNamed(fault), command: program.command } as const;
+  return runningDrills.track(topology.id, initialState, (tracker) => {
+    const work = withDrillTracker(tracker, operation);
+    return withWorkingProgram(app, topology, program, work, async ({ steady, through, finish }) => {
+      // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
+      const usedMaster = onlyMaster(topology) && program.proxy ? undefined : await steady;
+      const node = victim ?? usedMaster;
+      const proposal = await proposeDrill(app, topology, { node, fault, holdMs, finish }, through);
+      const drillWork = { ...work, programStarted: steady };
+      return proposal.run(drillWork, report);
+    });
+  });
+}
+
+/** Consumers and subscribers wait whether or not there are requests. */
+const needsNoRequest = (workLabel: string): boolean =>
+  /^[PS]?SUBSCRIBE\b/.test(workLabel) ||
+  KNOWN_BLOCKING_COMMANDS.has(workLabel.replace(/ .*/, '').toLowerCase());
+
+/**
+ * A server that turns our requests away has no reason to do their work, so its absence proves nothing. Errors, hangs and
+ * lost writes still count.
+ * @param outageMs for how long the requests were not answered
+ */
+export function withRateLimit(program: ProgramImpact, outageMs: number): ProgramImpact {
+  const { ending, missingWork = [], hasExited, hung, stuckLocks } = program;
+  const hasOtherCause = ending === 'refused' || ending === 'silent' || hasExited || hung || stuckLocks;
+  if (hasOtherCause || missingWork.length === 0 || missingWork.some(needsNoRequest)) return program;
+  const silentMs = outageMs >= MIN_NOTICEABLE_OUTAGE_MS ? outageMs : 0;
+  return {
+    ...program,
+    ...(program.outcome === 'gone' && { outcome: silentMs > 0 ? 'back' : 'unaffected', silentMs, fromMs: 0 }),
+    ending: undefined,
+    missingWork: undefined,
+    stoppedWork: undefined,
+    changedWork: undefined,
+    limitedWork: missingWork,
+  };
+}

@@ -1,0 +1,111 @@
+// Runs the steps of a fault, which its `FaultKind` describes.
+
+import { readProcessLimit } from '../../core/docker/containers/containers';
+import { readAttachedNetworks } from '../../core/docker/networks/networks';
+import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { requireContainer } from '../../core/model/topology';
+import type { Provisioner } from '../../core/monitor/roles';
+import { failWith } from '../../topologies/nodes/server-errors';
+import type { Work } from '../../topologies/nodes/task';
+import {
+  type NotedChanges,
+  noteChanges,
+  noteRestart,
+  planSettingChanges,
+} from '../../topologies/temporary-changes/note-changes';
+import { FAULT_KINDS, faultDisconnects } from '../faults/faults';
+import { createVictimControl } from '../faults/victim';
+import type { DrillPlan } from './plan-drill';
+import { failBeforeFault } from './read-drill-settings';
+
+/** Records the fault and what undoing it requires. Nothing has been done yet. @throws Failure */
+export async function createDrillRecord(
+  monitor: Provisioner,
+  target: NodeSnapshot,
+  { fault, persistence, neighbors, pausesInstead }: DrillPlan,
+  keys: readonly string[],
+): Promise<DrillRecord> {
+  const node = target.id;
+  const container = requireContainer(target).id;
+  const attachedEntries =
+    faultDisconnects(fault) && !pausesInstead
+      ? [...(await readAttachedNetworks(await monitor.connect(), container))]
+      : [];
+  const networks = attachedEntries.map(([name, endpoint]) => ({ name, ...endpoint }));
+  const record = { node, container, neighbors, fault, persistence, networks, keys, pausesInstead };
+  if (!FAULT_KINDS[fault].limitsProcesses) return record;
+  return { ...record, processLimit: await readProcessLimit(await monitor.connect(), container) };
+}
+
+/** Notes the settings that a fault will change, or make its node forget. @throws Failure */
+export async function noteSettings(
+  monitor: Provisioner,
+  target: NodeSnapshot,
+  { fault }: DrillPlan,
+): Promise<NotedChanges> {
+  const { stopsServer, settings = {} } = FAULT_KINDS[fault];
+  // Sentinels save their settings themselves.
+  if (stopsServer && target.intended !== 'sentinel')
+    return noteRestart(monitor, target).catch(failBeforeFault(target.name));
+  const server = { name: target.name, connection: await monitor.connectionTo(target.id) };
+  // A value that the server does not report could not be set back.
+  for (const name of Object.keys(settings))
+    await server.connection
+      .run(['CONFIG', 'GET', name])
+      .catch(failWith(text('The setting {0} of {1} could not be read', name, target.name)));
+  return noteChanges(
+    monitor,
+    await planSettingChanges(target, server, settings).catch(failBeforeFault(target.name)),
+  );
+}
+
+/**
+ * @param onEndedEarly called later, with a remark, if the fault is ended before its time
+ * @returns remarks for the user
+ * @throws Failure
+ */
+export async function beginFault(
+  work: Work<Provisioner>,
+  record: DrillRecord,
+  plan: DrillPlan,
+  onEndedEarly?: (remark: Text) => void,
+): Promise<readonly Text[]> {
+  const remarks: Text[] = [];
+  const reportEarlyEnd = (remark: (node: string) => Text): void => onEndedEarly?.(remark(plan.victim.name));
+  const victim = createVictimControl(work, record, remarks);
+  const { settings } = FAULT_KINDS[record.fault];
+  if (settings) await victim.configure(settings);
+  await FAULT_KINDS[record.fault].begin?.(victim, record, {
+    maxFaultMs: plan.maxFaultMs,
+    onEndedEarly: reportEarlyEnd,
+  });
+  return remarks;
+}
+
+/**
+ * Waits for a moment while a fault lasts, and does what keeps it going.
+ * @param beforeMs how long the fault had lasted at the previous call; 0 at first
+ * @param lastedMs how long it has lasted now
+ * @throws Failure, LockLost, NoRoute, NoReply, ServerError
+ */
+export function continueFault(
+  work: Work<Provisioner>,
+  record: DrillRecord,
+  { beforeMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
+): Promise<void> {
+  const victim = createVictimControl(work, record);
+  return FAULT_KINDS[record.fault].sustain?.(victim, beforeMs, lastedMs) ?? victim.wait();
+}
+
+/**
+ * Undoes a fault. One that has already ended, or never fully began, is fine.
+ * @returns a remark if a replica had to become master first
+ * @throws Failure
+ */
+export async function endFault(work: Work<Provisioner>, record: DrillRecord): Promise<readonly Text[]> {
+  const remarks: Text[] = [];
+  await FAULT_KINDS[record.fault].end?.(createVictimControl(work, record, remarks), record);
+  return remarks;
+}

@@ -1,0 +1,31 @@
+import { Failure } from '../../core/model/failure';
+import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
+import { text } from '../../core/model/text';
+import { FAULT_KINDS } from './faults';
+
+const ALIASES: ReadonlyMap<string, Fault> = new Map(
+  FAULTS.flatMap((fault) => {
+    const { alias } = FAULT_KINDS[fault];
+    return alias ? [[alias, fault]] : [];
+  }),
+);
+
+export const FAULT_NAMES: readonly string[] = [...FAULTS, ...ALIASES.keys()];
+
+/** One name for each fault. */
+export const PREFERRED_FAULT_NAMES: readonly string[] = FAULTS.map(
+  (fault) => FAULT_KINDS[fault].alias ?? fault,
+);
+
+/** @throws Failure that lists the names */
+export function faultNamed(name: string): Fault {
+  const fault = ALIASES.get(name) ?? FAULTS.find((one) => one === name);
+  if (!fault) throw new Failure(text('“{0}” is not one of {1}', name, PREFERRED_FAULT_NAMES.join(', ')));
+  return fault;
+}
+
+/** Every fault with its names, for AI assistants. */
+export const FAULT_DESCRIPTIONS: string = FAULTS.map((fault) => {
+  const { alias, description } = FAULT_KINDS[fault];
+  return `${alias ? `${alias} (or ${fault})` : fault}${fault === 'kill' ? ' (default)' : ''}: ${description}`;
+}).join(' ');

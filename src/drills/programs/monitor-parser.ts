@@ -1,0 +1,99 @@
+import { type ListedClient, parseClientList } from '../../core/model/parse/client-list';
+import type { SentCommand } from '../../core/model/parse/monitor';
+import { CONFIG_ESCAPES } from '../../core/model/quoting';
+import { ServerError } from '../../core/redis/reply';
+
+/** An event on a connection that has sent MONITOR, and may also send CLIENT LIST. */
+export type MonitorEvent =
+  | { readonly kind: 'command'; readonly command: SentCommand }
+  | { readonly kind: 'clients'; readonly clients: readonly ListedClient[] }
+  | { readonly kind: 'reply'; readonly refusal?: ServerError }
+  /** The line is not passed on: it may contain values. */
+  | { readonly kind: 'unknown' };
+
+const LINE_FEED = 0x0a;
+
+const QUOTE = 0x22;
+
+const BACKSLASH = 0x5c;
+
+const decodeEscape = (_: string, hex: string | undefined, char = ''): string =>
+  hex === undefined ? (CONFIG_ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(hex, 16));
+
+/** Turns the bytes of such a connection into events. */
+export class MonitorParser {
+  /** How much the server has sent, without its lists of clients. */
+  commandBytes = 0;
+  /** The beginning of a line that continues in the next chunk. */
+  #partialLine: Buffer[] = [];
+  #lineBytes = 0;
+  /** The lines of a reply to CLIENT LIST that is arriving. */
+  #clientListLines: string[] | undefined;
+
+  /** @param maxCommandBytes the rest of a command's line is skipped; it then has only the words that end before that */
+  constructor(private readonly maxCommandBytes = Number.POSITIVE_INFINITY) {}
+
+  push(chunk: Buffer): MonitorEvent[] {
+    const events: MonitorEvent[] = [];
+    for (let start = 0; start < chunk.length;) {
+      const lineFeed = chunk.indexOf(LINE_FEED, start);
+      const end = lineFeed < 0 ? chunk.length : lineFeed;
+      const limit = this.#clientListLines ? Number.POSITIVE_INFINITY : this.maxCommandBytes;
+      const bytesAllowed = limit - this.#lineBytes;
+      if (bytesAllowed > 0)
+        this.#partialLine.push(chunk.subarray(start, Math.min(end, start + bytesAllowed)));
+      this.#lineBytes += end - start;
+      if (!this.#clientListLines) this.commandBytes += end - start;
+      if (lineFeed < 0) break;
+      const line =
+        this.#partialLine.length === 1 ? (this.#partialLine[0] as Buffer) : Buffer.concat(this.#partialLine);
+      const event = this.#parseLine(line, this.#lineBytes > limit);
+      if (event) events.push(event);
+      this.#partialLine = [];
+      this.#lineBytes = 0;
+      start = lineFeed + 1;
+    }
+    return events;
+  }
+
+  #parseLine(bytes: Buffer, isClipped: boolean): MonitorEvent | undefined {
+    const clientListLines = this.#clientListLines;
+    const command = clientListLines ? undefined : parseCommand(bytes, isClipped);
+    if (command) return { kind: 'command', command };
+    const line = bytes.toString('latin1');
+    if (clientListLines && line !== '\r') clientListLines.push(line);
+    else if (clientListLines) {
+      this.#clientListLines = undefined;
+      return { kind: 'clients', clients: parseClientList(clientListLines.join('\n')) };
+    } else if (line.startsWith('$')) this.#clientListLines = [];
+    else if (line.startsWith('-')) return { kind: 'reply', refusal: new ServerError(line.slice(1).trim()) };
+    else return { kind: line === '+OK\r' ? 'reply' : 'unknown' };
+    return undefined;
+  }
+}
+
+/** Each word is a copy, so keeping a key does not keep the values beside it. */
+function parseCommand(line: Buffer, isClipped: boolean): SentCommand | undefined {
+  const quotes: number[] = [];
+  for (let i = 0; i < line.length; i++) {
+    if (line[i] === BACKSLASH) i++;
+    else if (line[i] === QUOTE) quotes.push(i);
+  }
+  const [, seconds, database, source] =
+    /^\+([\d.]+) \[(\d+) (.*)\] $/.exec(line.toString('latin1', 0, quotes[0] ?? 0)) ?? [];
+  if (isClipped && quotes.length % 2 !== 0) quotes.pop();
+  if (source === undefined || quotes.length % 2 !== 0) return undefined;
+  const word = (index: number): string => {
+    const opening = quotes[2 * index];
+    const quoted = opening === undefined ? '' : line.toString('latin1', opening + 1, quotes[2 * index + 1]);
+    return quoted.includes('\\') ? quoted.replace(/\\x([\da-f]{2})|\\(.)/g, decodeEscape) : quoted;
+  };
+  return {
+    at: Number(seconds) * 1000,
+    source,
+    database: Number(database),
+    name: word(0).toUpperCase(),
+    length: quotes.length / 2,
+    word,
+  };
+}

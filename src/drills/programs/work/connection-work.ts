@@ -1,0 +1,108 @@
+import type { CommandCount, ListedClient } from '../../../core/model/parse/client-list';
+import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
+import { bullQueueOf } from '../bullmq';
+import { type CounterDelta, isHousekeepingCommand, type NodeSample } from './node-sample';
+
+/** The key for the part of a program that is connected to receive messages of channels. */
+export const SUBSCRIBER_PART = ' subscription';
+
+/** A sample, with what earlier samples have shown about its connections. */
+export interface IndexedSample extends NodeSample {
+  readonly clientsById: ReadonlyMap<string, ListedClient>;
+  readonly used: Set<string>;
+}
+
+interface PartUsage {
+  /** Undefined if the server does not count commands for each connection. */
+  readonly commands: number | undefined;
+  /** How many of the connections have been served at some time. */
+  readonly connections: number;
+}
+
+/**
+ * Whether a connection has just been used for work. Servers subtract whole seconds, so a connection that was used a
+ * millisecond ago is listed as idle for a second if a new second has just begun.
+ */
+export const isClientActive = ({ kind, command, idleSeconds }: ListedClient): boolean =>
+  kind !== 'subscriber' && idleSeconds <= 1 && !isHousekeepingCommand(command);
+
+/** Whether a connection waits for data, or has just done so. A worker of BullMQ leaves it unused while it has jobs. */
+export const isConsumerClient = (
+  { name, command, blocked, idleSeconds }: ListedClient,
+  { isMaster, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
+): boolean =>
+  waiting.has(command) && (blocked || (isMaster && (idleSeconds <= 1 || bullQueueOf(name) !== undefined)));
+
+/**
+ * Commands per second. Connections that wait for data are left out: they are served all the time, however seldom they
+ * send a command.
+ */
+export const usualCommandRate = (
+  clients: readonly ListedClient[],
+  { waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
+): number =>
+  clients
+    .filter(({ kind, command }) => kind !== 'subscriber' && !waiting.has(command))
+    .reduce((sum, { commands = 0, ageSeconds }) => sum + commands / Math.max(1, ageSeconds), 0);
+
+/** The parts of a program that a node has served since the last sample, and whether it refused a connection's commands. */
+export function findServedParts(
+  clients: readonly ListedClient[],
+  sample: IndexedSample,
+  previousSample: IndexedSample | undefined,
+  counterDelta: CounterDelta | undefined,
+): { parts: Map<string, PartUsage>; isRefused: boolean } {
+  const usageByPart = new Map<string, PartUsage>();
+  const servedParts = new Set<string>();
+  let isRefused = false;
+  for (const client of clients) {
+    const previousClient = previousSample?.clientsById.get(client.id);
+    const counts = counterDelta && (counterDelta.commands.get(client.command) ?? { done: 0, refused: 0 });
+    const outcome = clientOutcomeOf(client, previousClient, counts, sample);
+    const part = client.kind === 'subscriber' ? SUBSCRIBER_PART : client.name;
+    if (outcome === 'served') {
+      servedParts.add(part);
+      sample.used.add(client.id);
+    }
+    isRefused ||= outcome === 'refused';
+    const sum = usageByPart.get(part) ?? { commands: 0, connections: 0 };
+    usageByPart.set(part, {
+      commands:
+        sum.commands === undefined || client.commands === undefined
+          ? undefined
+          : sum.commands + Math.max(0, client.commands - (previousClient?.commands ?? client.commands)),
+      connections: sum.connections + Number(sample.used.has(client.id)),
+    });
+  }
+  return { parts: new Map([...usageByPart].filter(([part]) => servedParts.has(part))), isRefused };
+}
+
+/**
+ * Returns whether a connection was served or refused since the last sample. Servers that count the commands of each
+ * connection tell directly. On others, a connection was served if it was used in the last second and its node executed
+ * the command that it sent last. A replica's counter also includes the writes that it received from its master, so on a
+ * replica a refusal of that command decides.
+ */
+function clientOutcomeOf(
+  client: ListedClient,
+  previousClient: ListedClient | undefined,
+  counts: CommandCount | undefined,
+  { isMaster, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
+): 'served' | 'refused' | undefined {
+  const isReplica = !isMaster;
+  const { kind, blocked, command, idleSeconds, commands } = client;
+  // A write that is held back during a failover is blocked too.
+  if (kind === 'subscriber' || (blocked && waiting.has(command))) return 'served';
+  // A worker of BullMQ leaves this connection unused for as long as it has jobs.
+  if (bullQueueOf(client.name) && waiting.has(command) && !isReplica && !counts?.refused) return 'served';
+  if (!isClientActive(client)) return undefined;
+  // The first sample of a node has nothing to compare with.
+  if (!counts) return 'served';
+  const { done, refused } = counts;
+  // A command just before a second ends is seen only by the drop in idle time.
+  const wasJustUsed = idleSeconds === 0 || idleSeconds < (previousClient?.idleSeconds ?? 0);
+  if (commands !== undefined && previousClient?.commands !== undefined) {
+    if (commands > previousClient.commands && (refused === 0 || done > 0)) return 'served';
+  } else if (wasJustUsed && done > 0 && !(isReplica && refused > 0)) return 'served';
+  return wasJustUsed && refused > 0 ? 'refused' : undefined;
+}

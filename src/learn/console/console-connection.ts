@@ -1,0 +1,221 @@
+import type { Duplex } from 'node:stream';
+import { Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
+import { OWN_CLIENT_NAME } from '../../core/model/parse/client-list';
+import { text } from '../../core/model/text';
+import type { ServerTarget } from '../../core/redis/dial';
+import { openClient } from '../../core/redis/open-client';
+import { ConnectionLost, isReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { type ParsedReply, ReplyReader } from './reply-reader';
+import { decodeUtf8, hasOption, isCommand, type TypedReply } from './typed-command';
+
+/** A connection for a user's own commands, which may take any time and may change the connection's state. */
+export class ConsoleConnection {
+  #stream: Duplex | undefined;
+  #database = 0;
+  /** The commands since MULTI. */
+  #queued: (readonly string[])[] | undefined;
+  #isWatching = false;
+  /** The user's own AUTH or HELLO. */
+  #loginCommand: readonly string[] | undefined;
+
+  get database(): number {
+    return this.#database;
+  }
+
+  /** The suffix that redis-cli adds to its prompt. */
+  get promptSuffix(): string {
+    return `${this.#database === 0 ? '' : `[${this.#database}]`}${this.#queued ? '(TX)' : ''}`;
+  }
+
+  /** The prompt suffix, and whatever else sets this connection apart from a new one. */
+  get state(): string {
+    return `${this.promptSuffix}${this.#isWatching && !this.#queued ? '(WATCH)' : ''}${this.#loginCommand ? '(AUTH)' : ''}`;
+  }
+
+  /** The commands that take effect if this command is sent: in a transaction, none until EXEC, and then all. */
+  executedBy(args: readonly string[]): readonly (readonly string[])[] {
+    if (!this.#queued) return [args];
+    return isCommand(args, 'EXEC') ? this.#queued : [];
+  }
+
+  /** Whether a MULTI or WATCH ties the next command to this connection. */
+  get isInTransaction(): boolean {
+    return this.#queued !== undefined || this.#isWatching;
+  }
+
+  get #isOpen(): boolean {
+    return this.#stream?.writable === true && this.#stream.readable;
+  }
+
+  /**
+   * Connects unless it is connected, and selects the same database as before.
+   * @throws Failure, once, if more than that was lost with the last connection; otherwise as `openClient`
+   */
+  async open(target: ServerTarget): Promise<void> {
+    if (this.#isOpen) return;
+    this.close();
+    if (this.isInTransaction || this.#loginCommand) {
+      this.#reset();
+      throw new Failure(
+        text(
+          'The connection to {0} was closed, so your MULTI, WATCH or AUTH is no longer in effect',
+          target.name,
+        ),
+      );
+    }
+    const namedTarget = { ...target, clientName: `${OWN_CLIENT_NAME}:console` };
+    const { redis, stream } = await openClient(namedTarget, timeLimits.reply).catch((error: unknown) => {
+      // The user may know the password that we do not.
+      if (!(error instanceof ServerError && error.code === 'WRONGPASS')) throw error;
+      return openClient({ ...namedTarget, login: async () => undefined }, timeLimits.reply);
+    });
+    try {
+      // After this reply, none is outstanding. A server that refuses PING will tell the user why.
+      await withReplyTimeout(
+        timeLimits.reply,
+        this.#database === 0 ? redis.ping() : redis.select(this.#database),
+      );
+    } catch (error) {
+      if (!isReplyError(error) || this.#database !== 0) {
+        if (isReplyError(error)) this.#database = 0;
+        stream.destroy();
+        throw error;
+      }
+    }
+    stream.removeAllListeners('data');
+    // It keeps flowing between commands, so that its end is noticed.
+    this.#stream = stream.on('data', () => {}).resume();
+  }
+
+  /**
+   * Opens this connection with the database and the login of another, as redis-cli does when it is redirected.
+   * @returns whether the server accepted the login
+   * @throws as `open` and `send`
+   */
+  async openLike(other: ConsoleConnection, target: ServerTarget, signal: AbortSignal): Promise<boolean> {
+    const login = other.#loginCommand;
+    if (this.#isOpen && this.#loginCommand === login && this.#database === other.#database) return true;
+    this.close();
+    this.#reset();
+    this.#database = other.#database;
+    await this.open(target);
+    if (!login) return true;
+    const { reply } = await this.send(
+      login.map((word) => Buffer.from(word)),
+      signal,
+    );
+    if (reply.kind === 'error') return false;
+    this.#loginCommand = login;
+    return true;
+  }
+
+  /**
+   * Sends a command, and passes on its replies until `onReply` returns true. The connection is closed afterwards.
+   * @throws ConnectionLost, NotRedis, Cancelled
+   */
+  async listen(
+    command: readonly Uint8Array[],
+    signal: AbortSignal,
+    onReply: (result: ParsedReply) => boolean,
+  ): Promise<void> {
+    try {
+      throwIfCancelled(signal);
+      if (!this.#stream?.writable) throw new ConnectionLost('connection lost');
+      await sendAndRead(this.#stream, command, signal, onReply);
+    } finally {
+      this.close();
+    }
+  }
+
+  /**
+   * Sends a command exactly once. Canceling closes the connection, which ends a blocking command on the server.
+   * @throws ConnectionLost, NotRedis, Cancelled
+   */
+  async send(command: readonly Uint8Array[], signal: AbortSignal): Promise<ParsedReply> {
+    throwIfCancelled(signal);
+    const stream = this.#stream;
+    if (!stream?.writable) throw new ConnectionLost('connection lost');
+    try {
+      const result = await sendAndRead(stream, command, signal, () => true);
+      this.#updateState(command.map(decodeUtf8), result.reply);
+      return result;
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#stream?.destroy();
+    this.#stream = undefined;
+  }
+
+  #reset(): void {
+    this.#queued = undefined;
+    this.#isWatching = false;
+    this.#loginCommand = undefined;
+  }
+
+  #updateState(args: readonly string[], reply: TypedReply | undefined): void {
+    const isOneOf = (...names: string[]): boolean => isCommand(args, ...names);
+    const queued = this.#queued;
+    if (queued && (isOneOf('EXEC') || (isOneOf('DISCARD') && reply?.kind !== 'error'))) {
+      this.#queued = undefined;
+      this.#isWatching = false;
+      if (reply?.kind === 'array')
+        for (const [i, command] of queued.entries()) this.#updateState(command, reply.items[i]);
+    } else if (reply?.kind === 'error') return;
+    else if (isOneOf('RESET', 'QUIT')) {
+      this.#reset();
+      this.#database = 0;
+      // RESET also takes away our login and the connection's name.
+      this.close();
+    } else if (queued) queued.push(args);
+    else if (isOneOf('MULTI')) this.#queued = [];
+    else if (isOneOf('SELECT')) this.#database = Number(args[1]);
+    else if (isOneOf('WATCH', 'UNWATCH')) this.#isWatching = isOneOf('WATCH');
+    else if (isOneOf('AUTH') || (isOneOf('HELLO') && hasOption(args, 'AUTH'))) this.#loginCommand = args;
+  }
+}
+
+function sendAndRead(
+  stream: Duplex,
+  command: readonly Uint8Array[],
+  signal: AbortSignal,
+  isLast: (result: ParsedReply) => boolean,
+): Promise<ParsedReply> {
+  let stopListening = (): void => {};
+  return new Promise<ParsedReply>((resolve, reject) => {
+    let reader = new ReplyReader();
+    const onData = (chunk: Buffer): void => {
+      try {
+        for (let rest = chunk, result = reader.read(rest); result; result = reader.read(rest)) {
+          if (isLast(result)) {
+            stopListening();
+            resolve(result);
+            return;
+          }
+          reader = new ReplyReader();
+          rest = rest.subarray(result.end);
+        }
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const onEnd = (): void => reject(new ConnectionLost('connection lost'));
+    const onAbort = (): void => reject(new Cancelled());
+    stream.on('data', onData).on('end', onEnd).on('close', onEnd);
+    signal.addEventListener('abort', onAbort);
+    stopListening = () => {
+      stream.off('data', onData).off('end', onEnd).off('close', onEnd);
+      signal.removeEventListener('abort', onAbort);
+    };
+    const bulkStrings = command.flatMap((word) => [
+      Buffer.from(`$${word.length}\r\n`),
+      word,
+      Buffer.from('\r\n'),
+    ]);
+    stream.write(Buffer.concat([Buffer.from(`*${command.length}\r\n`), ...bulkStrings]));
+  }).finally(() => stopListening());
+}

@@ -1,0 +1,33 @@
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { type TranscriptMonitor, transcriptOf } from '../../console/transcript';
+import { collectExerciseEvidence } from './exercise-evidence';
+
+/**
+ * Runs an action on containers, and records it for those that belong to an exercise.
+ * @param verb Docker's name for the action
+ */
+export async function runAndRecordNodeAction<T>(
+  monitor: TranscriptMonitor,
+  verb: string,
+  targets: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
+  action: () => Promise<T>,
+): Promise<T> {
+  const exerciseTargets = targets.filter(({ topology }) => topology.exercise);
+  const stepByTopology = new Map<string, number | undefined>();
+  for (const id of new Set(exerciseTargets.map(({ topology }) => topology.id))) {
+    stepByTopology.set(id, (await monitor.queryNodes(id))?.exercise?.done);
+    await collectExerciseEvidence(monitor, id);
+  }
+  // Sentinels may have reacted by the time that a stop is confirmed.
+  const startedAt = monitor.now();
+  const result = await action();
+  for (const { node, topology } of exerciseTargets) {
+    const line = `docker ${verb} ${node.container?.name ?? node.name}`;
+    const step = stepByTopology.get(topology.id);
+    transcriptOf(monitor, topology.id).add(
+      { by: 'action', step, node: '', line, state: 'done', reply: [] },
+      startedAt,
+    );
+  }
+  return result;
+}

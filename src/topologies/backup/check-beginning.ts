@@ -1,0 +1,98 @@
+/**
+ * Refuses a snapshot before it is copied, if its beginning shows that it cannot load. A server of the target's image
+ * judges that: only it knows which versions, types and opcodes it can read.
+ */
+
+import type { Engine } from '../../core/docker/engine';
+import { putFiles } from '../../core/docker/files/files';
+import { isVersionAtLeast, serverVersionOf } from '../../core/model/images/server-version';
+import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { generatePassword } from '../create/new-secrets';
+import { hasRejectedSnapshot, snapshotLoadFailure } from '../nodes/load-failure';
+import { readServerVersion } from '../servers/inspect-image';
+import { startTemporaryServer } from '../servers/temporary-server';
+import { DUMP_FILE } from './backup-layout';
+import { readFileStart, VERSION_HEADER_BYTES } from './data-file';
+import { mastersImage } from './data-masters';
+import type { DataSource } from './data-sources';
+
+/** How much of a file the server gets. A shorter file is simply loaded. */
+const TRIAL_HEAD_BYTES = 1024 * 1024;
+
+/** Beside the import of a file of this size, one more server costs next to nothing. */
+const LARGE_FILE_BYTES = 100 * 1024 * 1024;
+
+/**
+ * Refuses a snapshot before it is copied, if its beginning shows that it cannot load. A server of the target's image
+ * judges that: only it knows which versions, types and opcodes it can read.
+ * @throws Failure, Cancelled
+ */
+export async function checkSnapshotHeads(
+  engine: Engine,
+  masters: readonly NodeSnapshot[],
+  sources: readonly DataSource[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (const { name, parts, bytes } of sources) {
+    const [file] = parts;
+    // A frame that is cut off does not decode to a beginning of its content.
+    if (file?.content !== 'snapshot' || file.hasEnvelope) continue;
+    // A read error is ignored here: the file is read again as a whole, which reports it.
+    const head = Buffer.from(await readFileStart(file, TRIAL_HEAD_BYTES).catch(() => ''), 'latin1');
+    if (head.length < TRIAL_HEAD_BYTES) continue;
+    const mayBeLarge = file.isCompressed || bytes >= LARGE_FILE_BYTES;
+    if (mayBeLarge || !masters.every((master) => supportsWriterVersion(master, head)))
+      await tryLoadingHead(engine, await mastersImage(engine, masters, 'oldest'), name, head, signal);
+  }
+}
+
+/** Whether a snapshot says that a server's own product wrote it, in the same or an older version. */
+function supportsWriterVersion({ answer }: NodeSnapshot, head: Buffer): boolean {
+  const server = answer.kind === 'data' ? serverVersionOf(answer.server) : undefined;
+  if (!server) return false;
+  const version = readRdbAuxField(head.subarray(0, VERSION_HEADER_BYTES), `${server.product}-ver`);
+  const writer = version === undefined ? undefined : serverVersionOf({ product: server.product, version });
+  return writer !== undefined && isVersionAtLeast(server, writer.major, writer.minor);
+}
+
+async function tryLoadingHead(
+  engine: Engine,
+  image: string,
+  name: string,
+  head: Buffer,
+  signal: AbortSignal,
+): Promise<void> {
+  const { product } = await readServerVersion(engine, image, signal);
+  const password = generatePassword();
+  const owner = { mode: 0o600, uid: 0, gid: 0 };
+  let truncationFailure: unknown;
+  const options = {
+    name,
+    image,
+    setup: 'cd /',
+    command: `${product}-server /beginning.conf`,
+    waitingFor: text('Loading the backup of {0}', name),
+    fill: (id: string, port: number) => {
+      const conf = `port ${port}\nrequirepass ${password}\ndatabases 1024\nsave ""\n`;
+      const files = [
+        { ...owner, path: 'beginning.conf', content: conf },
+        { ...owner, path: DUMP_FILE, content: head },
+      ];
+      return putFiles(engine, id, '/', files, { signal });
+    },
+    login: async () => ({ password }),
+    failure: (output: string) => {
+      const failure = snapshotLoadFailure(name, image, output);
+      // Any other complaint may be about the cut, or about a module that this server was not given.
+      if (!hasRejectedSnapshot(output)) truncationFailure = failure;
+      return failure;
+    },
+  };
+  try {
+    await (await startTemporaryServer(engine, options, signal)).end();
+  } catch (error) {
+    if (error !== truncationFailure) throw error;
+  }
+}

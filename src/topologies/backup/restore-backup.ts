@@ -1,0 +1,306 @@
+import {
+  abandonRestore,
+  beginRestore,
+  finishRestores,
+  type RestoreRecord,
+  readRestoreRecords,
+} from '../../core/docker/records/restore-records';
+import { listBackups, removeVolume } from '../../core/docker/volumes/volumes';
+import { takeWorkLease } from '../../core/locks/work-lease';
+import type { Backup } from '../../core/model/backup';
+import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
+import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/refuse-loss';
+import { SENDER_KEY } from '../../core/model/sample-traffic';
+import { type Text, text } from '../../core/model/text';
+import { withAllowedSizes } from '../../core/model/validate-spec';
+import type { NodeControl, Provisioner } from '../../core/monitor/roles';
+import { hasData } from '../compare-data/beside-keys';
+import { choosePorts } from '../create/choose-ports';
+import { createTopology } from '../create/create-topology';
+import { generatePassword } from '../create/new-secrets';
+import { sum } from '../nodes/keyspace';
+import { wrapServerError } from '../nodes/server-errors';
+import { removeByLabel } from '../removal/remove-topology';
+import { stopTrafficForRestore } from '../traffic/restore-exclusion';
+import { type SnapshotFiles, safetyBackupName, totalKeys } from './backup-layout';
+import { createBackup, discardBackup } from './create-backup';
+import { findDataMasters, haveMixedReleases, mastersImage } from './data-masters';
+import { withLoadedServers } from './restore/loaded-server';
+import { type LockoutPlan, planLockout, withLockout } from './restore/lock-out-clients';
+import { readLoadedModules } from './restore/modules';
+import { type Overlap, removeHiddenDuplicates, removeOverlap } from './restore/overlap';
+import { MIN_SNAPSHOT_LOAD_BYTES } from './restore/prepare-loading';
+import { findRestoreMemoryProblems, planRestore, type RestorePlan } from './restore/prepare-restore';
+import { type ReplaceDataResult, replaceData } from './restore/replace-data';
+import { openRestoreTarget, type RestoreWork } from './restore/restore-target';
+import { type StagedShard, type Staging, withStagedSnapshots } from './restore/stage-snapshots';
+
+export interface RestoreOutcome {
+  readonly keys: number;
+  /** Keys that have expired since the backup, and were not restored. */
+  readonly expired: number;
+  /**
+   * Remarks on data that was lost, differs or could not be checked, in whole sentences; undefined if there are none.
+   */
+  readonly remarks?: readonly Text[];
+  /** The name of the backup that has the previous data; undefined if none was kept. */
+  readonly safetyBackup?: string;
+}
+
+export interface RestoreContext extends OperationContext {
+  /** Keeps the backup of the previous data also after a complete restore. A new topology has no data worth keeping. */
+  readonly keepsSafetyBackup?: boolean;
+}
+
+/**
+ * Replaces the data of a topology by a backup, while clients are locked out. The current data is backed up first, and
+ * restored on failure or cancellation; if this window crashes, it stays in the list of backups. Keys go to the owner of
+ * their slot, so the topology may have another shape than the one that was saved.
+ * @param minSnapshotLoadBytes from this much data on, the masters load it as snapshots if they safely can
+ * @throws LossRefused if not everything fits or can be carried over
+ * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
+ */
+export function restoreBackup(
+  monitor: NodeControl,
+  backup: SnapshotFiles,
+  topologyId: string,
+  operation: RestoreContext,
+  minSnapshotLoadBytes = MIN_SNAPSHOT_LOAD_BYTES,
+): Promise<RestoreOutcome> {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, overlapRemarks, { nodes }) => {
+    await stopTrafficForRestore(plan.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
+    const { creator, release } = await takeWorkLease(await monitor.connect(), topologyId, monitor.log);
+    const origin = { source: backup.name, creator };
+    const { result: replaced, problems } = await withStagedSnapshots(
+      plan,
+      minSnapshotLoadBytes,
+      (staging) => {
+        const lockout = { ...origin, nodes };
+        return withLockout(plan, lockout, () => replaceSafely(plan, origin, staging, operation));
+      },
+    ).finally(release);
+    const remarks = [...overlapRemarks, ...replaced.remarks, ...problems];
+    // Imported files come without a number of keys.
+    const expiredBefore = Math.max(
+      totalKeys(backup) - plan.keys,
+      sum(plan.from.map((server) => server.expired)),
+    );
+    return {
+      keys: replaced.keys,
+      expired: expiredBefore + replaced.expired,
+      ...(remarks.length > 0 && { remarks }),
+      ...(replaced.safetyBackup !== undefined && { safetyBackup: replaced.safetyBackup }),
+    };
+  });
+}
+
+/** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossRefused, Failure, Cancelled */
+export function checkRestore(
+  monitor: NodeControl,
+  backup: SnapshotFiles,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<void> {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async () => {});
+}
+
+async function withCheckedPlan<T>(
+  monitor: NodeControl,
+  backup: SnapshotFiles,
+  topologyId: string,
+  operation: OperationContext,
+  action: (plan: RestorePlan, overlapRemarks: readonly Text[], lockout: LockoutPlan) => Promise<T>,
+): Promise<T> {
+  const target = openRestoreTarget(monitor, await findDataMasters(monitor, topologyId));
+  try {
+    operation.step(text('Loading {0}', backup.name));
+    return await withPlan({ monitor, to: target, operation }, backup, async (plan, overlaps) => {
+      // If the user names a.rdb and b.rdb, they may be meant to be merged.
+      // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
+      const isDoubtful = ({ differs, isComplete }: Overlap) =>
+        differs || (backup.imported === 'found' && !isComplete);
+      const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);
+      const memoryProblems = await findRestoreMemoryProblems(plan);
+      const defaultAdvice =
+        doubts.length > 0
+          ? text('Nothing was changed. Choose only the file that you want.')
+          : text('Nothing was changed.');
+      const advice = memoryProblems.length > 0 ? text('Raise the memory limit.') : defaultAdvice;
+      const lockout = await planLockout(monitor, target.topology);
+      const losses = [...doubts, ...plan.losses, ...lockout.losses];
+      refuseLoss(operation, [...losses, ...memoryProblems], advice);
+      const overlapRemarks = overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what);
+      return action({ ...plan, losses }, overlapRemarks, lockout);
+    });
+  } catch (error) {
+    throw wrapServerError(text('{0} was not restored', backup.name), error);
+  } finally {
+    target.close();
+    await monitor.relistAfterOperation();
+    await monitor.queryNodes(topologyId);
+  }
+}
+
+/** Keeps a backup loaded while `action` runs. Without a backup, the plan leaves the target empty. */
+async function withPlan<T>(
+  restore: RestoreWork,
+  backup: SnapshotFiles | undefined,
+  action: (plan: RestorePlan, overlaps: readonly Overlap[]) => Promise<T>,
+): Promise<T> {
+  const { masters } = restore.to;
+  const { signal } = restore.operation;
+  const modules = await readLoadedModules(masters[0]);
+  if (!backup) return action(await planRestore(restore, [], modules, []), []);
+  const engine = await restore.monitor.connect();
+  const nodes = masters.map(({ node }) => node);
+  const image = await mastersImage(engine, nodes, 'oldest');
+  return withLoadedServers(engine, { image, modules }, backup, signal, async (loadedServers) => {
+    const { from: sources, overlaps } = backup.imported
+      ? await removeOverlap(loadedServers, signal)
+      : await removeHiddenDuplicates(loadedServers, backup.shards, signal);
+    return action(await planRestore(restore, sources, modules, backup.shards), overlaps);
+  });
+}
+
+/**
+ * Creates a topology like the one that was backed up, with the given name, free ports and new passwords, and restores
+ * the backup into it. On failure or cancellation it is removed again.
+ * @param restore restores into the new topology, by its id
+ * @throws Failure, Cancelled
+ */
+export async function createAndRestore(
+  monitor: Provisioner,
+  backup: Backup,
+  name: string,
+  operation: OperationContext,
+  restore = (id: string) => restoreBackup(monitor, backup, id, operation),
+): Promise<{ id: string; restored: RestoreOutcome }> {
+  if (!backup.spec)
+    throw new Failure(
+      text('{0} was not created by this extension, so it cannot be recreated', backup.topology.name),
+      {
+        next: text('Create a topology first, then restore the backup into it.'),
+      },
+    );
+  const engine = await monitor.connect();
+  const spec = await choosePorts(engine, { ...withAllowedSizes(backup.spec), name });
+  const secrets = spec.auth === 'password' ? { password: generatePassword() } : {};
+  const { id } = await createTopology(monitor, spec, secrets, operation);
+  try {
+    return { id, restored: await restore(id) };
+  } catch (error) {
+    if (error instanceof LockLost) throw error;
+    operation.step(text('Cleaning up'));
+    await removeByLabel(engine, id);
+    await monitor.relist();
+    throw error;
+  }
+}
+
+/**
+ * Replaces the data of a topology. The current data is backed up first, and restored on failure. That safety backup is
+ * deleted only if all of the previous data was put back, or if it is not wanted and all of the new data has arrived.
+ * @throws what {@link replaceData} throws, once the data is restored; Failure naming the backup if that was not possible
+ */
+async function replaceSafely(
+  plan: RestorePlan,
+  origin: Pick<RestoreRecord, 'source' | 'creator'>,
+  staging: Staging,
+  { keepsSafetyBackup }: RestoreContext,
+): Promise<ReplaceDataResult & Pick<RestoreOutcome, 'safetyBackup'>> {
+  const { monitor, operation } = plan;
+  const { topology, masters, connect } = plan.to;
+  const engine = await monitor.connect();
+  const { saved } = await listBackups(engine, operation.signal);
+  const name = safetyBackupName(topology.name, monitor.now(), saved);
+  const needsSafetyBackup =
+    plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
+  const safetyBackup = needsSafetyBackup
+    ? await createBackup(monitor, topology.id, name, operation, {
+        ...(await findDataMasters(monitor, topology.id)),
+        connect,
+      })
+    : undefined;
+  const waitForStaging = async (): Promise<readonly StagedShard[]> => {
+    // The snapshots of the newer masters may be unreadable for the others, and then could not be put back.
+    if (safetyBackup && haveMixedReleases(masters.map(({ node }) => node)))
+      await withPlan(plan, safetyBackup, async () => {});
+    return staging;
+  };
+  const staged = await waitForStaging().catch(async (error: unknown) => {
+    if (safetyBackup) await discardBackup(monitor, engine, safetyBackup);
+    throw error;
+  });
+  // Clients may have written since an interrupted restore, and our advice to restore again must not cost those writes.
+  const followsInterruption = (await readRestoreRecords(engine)).some((one) => one.topology === topology.id);
+  const record = await beginRestore(engine, topology, {
+    ...origin,
+    backup: safetyBackup?.name,
+    at: monitor.now(),
+  });
+  const replaced = await replaceData(plan, staged).catch(async (error: unknown) => {
+    // Their memory may be needed to load the previous data.
+    await Promise.allSettled(plan.from.map((server) => server.end()));
+    const { isComplete } = await restorePreviousData(plan, safetyBackup, error).catch(
+      async (undoError: unknown) => {
+        await abandonRestore(engine, topology, record).catch(
+          warnOnError(monitor.log, `the restore into ${topology.name} was not marked as abandoned`),
+        );
+        throw undoError;
+      },
+    );
+    await removeVolume(engine, record.volume);
+    if (safetyBackup && isComplete) await discardBackup(monitor, engine, safetyBackup);
+    throw error;
+  });
+  await finishRestores(engine, topology.id);
+  if (!safetyBackup) return replaced;
+  if (keepsSafetyBackup || !replaced.isComplete || followsInterruption)
+    return { ...replaced, safetyBackup: name };
+  await discardBackup(monitor, engine, safetyBackup);
+  return replaced;
+}
+
+/** Restores the previous data. @throws Failure with both causes and the name of the backup when that fails too */
+async function restorePreviousData(
+  failedRestore: RestoreWork,
+  safetyBackup: Backup | undefined,
+  originalError: unknown,
+): Promise<ReplaceDataResult> {
+  const { monitor, to: target, operation } = failedRestore;
+  operation.step(text('Restoring the previous data'));
+  const undoOperation: OperationContext = {
+    ...operation,
+    signal: NEVER_ABORTED,
+    step: () => {},
+    acceptLoss: false,
+  };
+  try {
+    return await withPlan({ monitor, to: target, operation: undoOperation }, safetyBackup, async (plan) => {
+      const replaced = await replaceData(plan);
+      // As much as possible is put back before the rest is reported.
+      const [loss] = plan.losses;
+      if (loss) throw new Failure(loss);
+      return replaced;
+    });
+  } catch (error) {
+    throw new Failure(
+      text(
+        '{0} contains only part of the backup, and its previous data could not be restored',
+        target.topology.name,
+      ),
+      {
+        why: `${errorMessage(originalError)}; ${errorMessage(error)}`,
+        next:
+          safetyBackup &&
+          text(
+            'The previous data is kept as "{0}". Restore it once the cause is resolved.',
+            safetyBackup.name,
+          ),
+        remedies: ['showLog'],
+        cause: error,
+      },
+    );
+  }
+}

@@ -1,0 +1,222 @@
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { ignoreNotFound } from '../../core/docker/engine-errors';
+import { readTakeDownRecords, removeTakeDownRecord } from '../../core/docker/records/take-down-records';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { lastDirectiveArgs } from '../../core/model/config/directives';
+import {
+  holdSettingCommand,
+  holdsIn,
+  type StoppedMaster,
+  stoppedMastersIn,
+} from '../../core/model/copies/take-down-record';
+import { errorMessage, warnOnError } from '../../core/model/failure';
+import { joinFirstNames } from '../../core/model/node-names';
+import { hasProcess, isPaused } from '../../core/model/node-presence';
+import { HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import {
+  masterChosenBySentinels,
+  masterOf,
+  observedRole,
+  promotedReplicaIn,
+  sentinelViewsOf,
+} from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { cancelableDelay } from '../../core/wait';
+import { REWRITE_COMMAND } from '../nodes/commands';
+import { hasReachedPosition, readHoldSetting } from '../nodes/node-state';
+import type { Remark } from '../nodes/remark';
+import { isServerRequestError } from '../nodes/server-errors';
+import { trustedMasterOf } from '../nodes/succession';
+import type { Task, Work } from '../nodes/task';
+import { settleAll, waitWithProgress } from '../nodes/wait';
+
+interface ReleaseOptions {
+  /** How long to wait for a master to be back or replaced, in ms. By default, it is only checked once. */
+  readonly waitMs?: number;
+  /** Ids of stopped masters whose last writes the user has given up. */
+  readonly replaced?: readonly string[];
+  /** Ids of replicas that were held only for the moment of a start, and lack nothing. */
+  readonly complete?: readonly string[];
+}
+
+/**
+ * Restores the settings that holds.ts has changed, wherever no failover can lose data any longer, whichever process
+ * changed them. The caller has the topology's lock. If it is canceled, it only stops waiting.
+ * @returns remarks on the running nodes that stay held
+ * @throws Failure
+ */
+export async function releaseHolds(
+  { monitor, operation }: Work,
+  topologyId: string,
+  { waitMs = 0, replaced = [], complete = [] }: ReleaseOptions = {},
+): Promise<Remark[]> {
+  const engine = await monitor.connect();
+  const containerIds = monitor.store.get(topologyId)?.nodes.flatMap(({ container }) => container?.id ?? []);
+  let isReported = false;
+  for (const deadline = performance.now() + waitMs; ; await cancelableDelay(200)) {
+    const records = await readTakeDownRecords(engine, topologyId, containerIds);
+    if (records.length === 0) return [];
+    const topology = await monitor.query(topologyId, { relist: true });
+    const task = { monitor, topology, operation };
+    const stops = stoppedMastersIn(records);
+    await operation.proveLock?.();
+    const remainingRemarks = await settleAll(
+      holdsIn(records).map(async (hold): Promise<Remark[]> => {
+        const node = topology.nodes.find(({ id }) => id === hold.node);
+        if (node ? !hasProcess(node) : topology.missing?.nodes.some(({ id }) => id === hold.node)) return [];
+        const stop = stops.find(({ lagging }) => lagging.includes(hold.node));
+        const isComplete = complete.includes(hold.node);
+        const remark = node && (await releaseHold({ ...task, node, hold, stop, isComplete }));
+        if (!remark) await removeTakeDownRecord(engine, hold);
+        return remark ? [remark] : [];
+      }),
+    );
+    for (const stop of stops)
+      if (replaced.includes(stop.node) || isStopResolved(stop, topology))
+        await removeTakeDownRecord(engine, stop);
+    for (const consent of records.filter((one) => one.kind === 'consent')) {
+      const node = [...topology.nodes, ...(topology.missing?.nodes ?? [])].find(
+        ({ id, container }) => id === consent.node || (container && container.id === consent.container),
+      );
+      if (!node || hasProcess(node)) await removeTakeDownRecord(engine, consent);
+    }
+    if (remainingRemarks.flat().length === 0 || performance.now() >= deadline || operation.signal.aborted)
+      return remainingRemarks.flat();
+    const heldNodes = topology.nodes.filter(({ id }) =>
+      remainingRemarks.flat().some(({ node }) => node === id),
+    );
+    if (!isReported)
+      operation.step(text('Waiting until {0} may be promoted again', joinFirstNames(heldNodes)));
+    isReported = true;
+  }
+}
+
+/** {@link releaseHolds} for an operation whose own failure is the one to report. `status` shows what stays held. */
+export async function releaseHoldsAfterFailure(work: Work, topologyId: string): Promise<Remark[]> {
+  const { monitor } = work;
+  const warn = warnOnError(monitor.log, 'what holds off a failover was not set back');
+  return (await releaseHolds(work, topologyId).catch(warn)) ?? [];
+}
+
+/** Whether a stopped master is back or gone, or has been replaced by a replica that had all its writes. */
+function isStopResolved({ node: id, complete }: StoppedMaster, topology: TopologySnapshot): boolean {
+  const node = [...topology.nodes, ...(topology.missing?.nodes ?? [])].find((one) => one.id === id);
+  if (!node || observedRole(node)) return true;
+  return topology.nodes.some((one) => complete.includes(one.id) && observedRole(one) === 'master');
+}
+
+/** A node that is up, with its hold. */
+interface HeldNodeTask extends Task {
+  readonly node: NodeSnapshot;
+  readonly hold: Hold;
+  /** The stop of a master whose writes it may lack. */
+  readonly stop: StoppedMaster | undefined;
+  /** Whether the node was held only for the moment of a start. */
+  readonly isComplete: boolean;
+}
+
+/** @returns a remark if the node stays held */
+async function releaseHold(task: HeldNodeTask): Promise<Remark | undefined> {
+  const { monitor, topology, node, hold } = task;
+  const setting = `${hold.setting} ${HOLD_VALUES[hold.setting]}`;
+  try {
+    const connection = await monitor.connectionTo(node.id);
+    if ((await readHoldSetting(connection, hold)) !== HOLD_VALUES[hold.setting]) return undefined;
+    if (hold.masterName !== undefined) {
+      // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
+      if (masterChosenBySentinels(topology) && !hasPromoted(node))
+        await waitForSentinelReconnection(task, node, hold.masterName);
+    } else if (!(await mayBePromoted(task)))
+      return { node: node.id, what: staysHeldRemark(node, setting, topology) };
+    await connection.run(holdSettingCommand(hold, hold.value));
+    if (hold.masterName === undefined && (await isHoldInConfigFile(task)))
+      await connection.run(REWRITE_COMMAND);
+    return undefined;
+  } catch (error) {
+    if (!isServerRequestError(error)) throw error;
+    const what = text(
+      '{0} still has the setting {1}, which holds off a failover ({2}). Use {3} to set it back.',
+      node.name,
+      setting,
+      errorMessage(error),
+      userAction('repair'),
+    );
+    return { node: node.id, what };
+  }
+}
+
+/** Until its failover ends, such a sentinel watches the old master, which may never answer. */
+const hasPromoted = (sentinel: NodeSnapshot): boolean =>
+  promotedReplicaIn(sentinelViewsOf(sentinel)[0]) !== undefined;
+
+function staysHeldRemark(replica: NodeSnapshot, setting: string, topology: TopologySnapshot): Text {
+  const master = masterOf(replica, topology);
+  return text(
+    '{0} lacks data that its master has, so it is not promoted ({1}) until that master is back or replaced. To keep that data, use {2}. To promote it and lose that data, use {3}.',
+    replica.name,
+    setting,
+    userAction(master && isPaused(master) ? 'unpauseNode' : 'startAll'),
+    userAction('failover'),
+  );
+}
+
+async function mayBePromoted({
+  monitor,
+  topology,
+  node: replica,
+  stop,
+  isComplete,
+}: HeldNodeTask): Promise<boolean> {
+  if (isComplete || trustedMasterOf(replica, topology)) return true;
+  const container = topology.nodes.find(({ id }) => id === stop?.node)?.container;
+  if (!stop || stop.hasOpenSlots || !container) return false;
+  // If Docker has started that master since, it may have accepted further writes.
+  const details = await inspectContainer(await monitor.connect(), container.id).catch(ignoreNotFound);
+  return details?.State.StartedAt === stop.startedAt && hasReachedPosition(monitor, replica, stop.position);
+}
+
+/** Sentinels that give a replica another master make it rewrite its file, which then has our value. */
+async function isHoldInConfigFile({
+  monitor,
+  node: { container },
+  hold: { setting },
+}: HeldNodeTask): Promise<boolean> {
+  const startup = container && (await readStartup(await monitor.connect(), container.id));
+  return (
+    startup?.configFile !== undefined &&
+    lastDirectiveArgs(setting, startup.directives)?.[0] === HOLD_VALUES[setting]
+  );
+}
+
+/** A sentinel tries to reconnect once a second, but gives up an attempt at an unused address only after 15 s. */
+const RECONNECT_TIMEOUT_MS = 18_000;
+
+/** A sentinel keeps a silent connection for half of down-after-milliseconds, so our hold makes it try again later. */
+const HELD_RECONNECT_TIMEOUT_MS = Number(HOLD_VALUES['down-after-milliseconds']) / 2 + 5000;
+
+/** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */
+export async function waitForSentinelReconnection(
+  { monitor, operation: { step, signal } }: Work,
+  sentinel: NodeSnapshot,
+  masterName: string,
+): Promise<void> {
+  await waitWithProgress(
+    step,
+    text('Waiting for {0} to reconnect to its master', sentinel.name),
+    async () => {
+      const connection = await monitor.connectionTo(sentinel.id);
+      for (const startedAt = performance.now(); ; await cancelableDelay(25)) {
+        const master = flatReplyToMap(await connection.run(['SENTINEL', 'MASTER', masterName]));
+        if (master?.get('last-ping-sent') === '0' && !master.get('flags')?.includes('disconnected')) return;
+        if (performance.now() - startedAt < RECONNECT_TIMEOUT_MS) continue;
+        const isHeld = master?.get('down-after-milliseconds') === HOLD_VALUES['down-after-milliseconds'];
+        const silentMs = Number(master?.get('last-ping-reply'));
+        const willRetry = isHeld && silentMs >= RECONNECT_TIMEOUT_MS && silentMs < HELD_RECONNECT_TIMEOUT_MS;
+        if (!willRetry || signal.aborted) return;
+      }
+    },
+  );
+}

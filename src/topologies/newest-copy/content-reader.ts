@@ -1,0 +1,156 @@
+import { readContainerFile } from '../../core/docker/files/files';
+import { Cancelled, warnOnError } from '../../core/model/failure';
+import { hasProcess, isPaused } from '../../core/model/node-presence';
+import type { OperationContext } from '../../core/model/operation-context';
+import { keyCountIn } from '../../core/model/parse/info';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { keyCountOf, requireContainer } from '../../core/model/topology';
+import { getOrCreate } from '../../core/model/util/collections';
+import type { NodeControl } from '../../core/monitor/roles';
+import {
+  hasContentsOf,
+  haveSameContents,
+  isFullyComparable,
+  withReadAccess,
+} from '../compare-data/compare-contents';
+import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
+import { isExpectedError } from '../nodes/server-errors';
+import { settleAll, waitWithProgress } from '../nodes/wait';
+import type { TemporaryServer } from '../servers/temporary-server';
+import { hasLastCommands } from './file-contents';
+import { startServerWithFiles } from './load-files';
+import type { NodeInspection } from './read-member';
+import type { ComparisonResult } from './shard';
+
+/** While clients wait for a master, a comparison may take about as long as the backup that it could spare. */
+const URGENT_COMPARE_TIMEOUT_MS = 3000;
+
+/** No more than this can be compared in that time. */
+const MAX_URGENT_COMPARE_KEYS = 30_000;
+
+const MAX_URGENT_COMPARE_BYTES = 32 * 2 ** 20;
+
+const canReply = (node: NodeSnapshot): boolean => hasProcess(node) && !isPaused(node);
+
+/** Compares and counts what running or stopped nodes contain. Call {@link close} in the end. */
+export class ContentReader {
+  readonly #temporaryServers = new Map<string, Promise<TemporaryServer>>();
+  #isOutOfTime = false;
+
+  constructor(
+    private readonly monitor: NodeControl,
+    private readonly operation: OperationContext,
+    private readonly examine: (node: NodeSnapshot) => Promise<NodeInspection & { readonly isEmpty: boolean }>,
+  ) {}
+
+  /**
+   * A temporary server with the data of a stopped or paused node. Undefined if its files were not found, or if they are
+   * only an earlier snapshot of a paused node.
+   * @throws Failure, Cancelled
+   */
+  async loadIntoTemporaryServer(node: NodeSnapshot): Promise<TemporaryServer | undefined> {
+    const { startup, files } = await this.examine(node);
+    if (isPaused(node) && files?.kind !== 'aof') return undefined;
+    const engine = await this.monitor.connect();
+    const { step, signal } = this.operation;
+    const load = files && (() => startServerWithFiles(engine, node, startup, files, signal));
+    const stepText = text('Reading the data of {0}', node.name);
+    return load && waitWithProgress(step, stepText, () => getOrCreate(this.#temporaryServers, node.id, load));
+  }
+
+  async close(): Promise<void> {
+    const servers = await Promise.allSettled(this.#temporaryServers.values());
+    this.#temporaryServers.clear();
+    await settleAll(servers.flatMap((one) => (one.status === 'fulfilled' ? [one.value.end()] : [])));
+  }
+
+  /** The keys in the files of a stopped node; NaN if they cannot be loaded. @throws Cancelled */
+  countKeys(node: NodeSnapshot): Promise<number> {
+    return this.#withFallback(Number.NaN, `the keys of ${node.name} could not be counted`, async () => {
+      const server = await this.loadIntoTemporaryServer(node);
+      return server ? keyCountIn(await queryInfo(server, 'keyspace')) : Number.NaN;
+    });
+  }
+
+  /**
+   * Answers a question of topologies/start-stop/newest-copy.
+   * @param isUrgent whether clients are waiting
+   * @returns undefined if that would take too long
+   * @throws Cancelled
+   */
+  compare(
+    aspect: 'equal' | 'commands' | 'keys',
+    node: NodeSnapshot,
+    other: NodeSnapshot,
+    isUrgent: boolean,
+  ): Promise<ComparisonResult | undefined> {
+    return this.#withFallback(false, `${node.name} could not be compared with ${other.name}`, async () => {
+      if (aspect === 'commands') {
+        const [nodeCommands = '', otherCommands = ''] = await settleAll(
+          [node, other].map((one) => this.#readAofCommands(one)),
+        );
+        return hasLastCommands(nodeCommands, otherCommands);
+      }
+      if (isUrgent && (this.#isOutOfTime || (await this.#isLarge(node)) || (await this.#isLarge(other))))
+        return undefined;
+      this.operation.step(text('Comparing the data of {0} and {1}', node.name, other.name));
+      return this.#withServer(node, (a) =>
+        this.#withServer(other, (b) => this.#compareServers(aspect, a, b, isUrgent)),
+      );
+    });
+  }
+
+  async #compareServers(
+    aspect: 'equal' | 'keys',
+    server: ConnectedServer | undefined,
+    otherServer: ConnectedServer | undefined,
+    isUrgent: boolean,
+  ): Promise<ComparisonResult | undefined> {
+    const cancelSignal = this.operation.signal;
+    const signal = isUrgent
+      ? AbortSignal.any([cancelSignal, AbortSignal.timeout(URGENT_COMPARE_TIMEOUT_MS)])
+      : cancelSignal;
+    try {
+      if (aspect === 'keys') return await hasContentsOf(server, otherServer, signal);
+      if (!(await haveSameContents(server, otherServer, signal))) return false;
+    } catch (error) {
+      if (!(error instanceof Cancelled) || cancelSignal.aborted) throw error;
+      this.#isOutOfTime = true;
+      return undefined;
+    }
+    return ((await isFullyComparable(server)) && (await isFullyComparable(otherServer))) || 'alike';
+  }
+
+  async #isLarge(node: NodeSnapshot): Promise<boolean> {
+    if (canReply(node)) return keyCountOf(node) > MAX_URGENT_COMPARE_KEYS;
+    return ((await this.examine(node)).files?.bytes ?? 0) > MAX_URGENT_COMPARE_BYTES;
+  }
+
+  async #withFallback<T>(fallback: T, failureMessage: string, read: () => Promise<T>): Promise<T> {
+    return (await read().catch(warnOnError(this.monitor.log, failureMessage, isExpectedError))) ?? fallback;
+  }
+
+  async #readAofCommands(node: NodeSnapshot): Promise<string> {
+    const path = (await this.examine(node)).files?.parts.at(-1)?.path;
+    const file = path
+      ? await readContainerFile(
+          await this.monitor.connect(),
+          requireContainer(node).id,
+          path,
+          this.operation.signal,
+        )
+      : undefined;
+    return file?.toString('latin1') ?? '';
+  }
+
+  async #withServer(
+    node: NodeSnapshot,
+    compare: (server: ConnectedServer | undefined) => Promise<ComparisonResult | undefined>,
+  ): Promise<ComparisonResult | undefined> {
+    if (canReply(node)) return withReadAccess(this.monitor, node, compare);
+    if ((await this.examine(node)).isEmpty) return compare(undefined);
+    const server = await this.loadIntoTemporaryServer(node);
+    return server !== undefined && compare(server);
+  }
+}

@@ -1,0 +1,92 @@
+import { posix } from 'node:path';
+import type { Engine } from '../../core/docker/engine';
+import { readContainerFile, statFile } from '../../core/docker/files/files';
+import type { Startup } from '../../core/docker/servers/read-startup';
+import type { DataFiles } from '../../core/model/copies/examined-copy';
+import type { DataFilePart } from '../../core/model/copies/stop-record';
+import { isEmptySnapshot } from '../../core/model/rdb/snapshot-fields';
+import { readSnapshotHeader } from '../data-files/decode-snapshot';
+import { settleAll } from '../nodes/wait';
+import { snapshotPosition } from './file-contents';
+
+/** @returns undefined if there are none @throws Failure */
+export async function findDataFiles(
+  engine: Engine,
+  containerId: string,
+  startup: Startup,
+): Promise<DataFiles | undefined> {
+  const { persistence, snapshotFile } = startup;
+  if ((persistence ?? 'aof') === 'aof') {
+    const aofFiles = await findAppendOnlyFile(engine, containerId, startup);
+    if (aofFiles || persistence === 'aof') return aofFiles;
+  }
+  return findSnapshot(engine, containerId, snapshotFile);
+}
+
+/** @returns undefined if there is none @throws Failure */
+export async function findSnapshot(
+  engine: Engine,
+  containerId: string,
+  path: string,
+): Promise<DataFiles | undefined> {
+  const stat = await statFile(engine, containerId, path);
+  if (!stat) return undefined;
+  const { bytes } = (await readSnapshotHeader(engine, containerId, path)) ?? {};
+  const position = bytes && snapshotPosition(bytes);
+  const content = bytes && isEmptySnapshot(bytes) ? (position ? 'empty' : 'blank') : 'unknown';
+  return {
+    kind: 'rdb',
+    path,
+    parts: [],
+    content,
+    changedAt: stat.changedAt,
+    bytes: stat.bytes,
+    position,
+    isUndecoded: !bytes,
+  };
+}
+
+/** @returns none if there is no such file @throws Failure */
+async function findAppendOnlyParts(
+  engine: Engine,
+  containerId: string,
+  { appendOnlyManifest }: Startup,
+): Promise<DataFilePart[]> {
+  const folder = posix.dirname(appendOnlyManifest);
+  const manifest = (await readContainerFile(engine, containerId, appendOnlyManifest))?.toString() ?? '';
+  const manifestPaths = [...manifest.matchAll(/^file "?([^\s"/]+)"? seq \d+ type [bi]\b/gm)].map(
+    ([, name = '']) => posix.join(folder, name),
+  );
+  // Before Redis 7, it is a single file.
+  const singleFilePath = posix.join(folder, '..', posix.basename(appendOnlyManifest, '.manifest'));
+  const parts = await settleAll(
+    (manifestPaths.length > 0 ? manifestPaths : [singleFilePath]).map(async (path) => {
+      const stat = await statFile(engine, containerId, path);
+      return stat && { path, bytes: stat.bytes, changedAt: stat.changedAt };
+    }),
+  );
+  return parts.every((part) => part !== undefined) ? parts : [];
+}
+
+async function findAppendOnlyFile(
+  engine: Engine,
+  containerId: string,
+  startup: Startup,
+): Promise<DataFiles | undefined> {
+  const parts = await findAppendOnlyParts(engine, containerId, startup);
+  const [basePart] = parts;
+  const lastPart = parts.at(-1);
+  if (!basePart || !lastPart) return undefined;
+  const folder = posix.dirname(startup.appendOnlyManifest);
+  const path = posix.dirname(lastPart.path) === folder ? folder : lastPart.path;
+  const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
+  const files = { kind: 'aof', path, parts, changedAt: lastPart.changedAt, bytes } as const;
+  const mayHaveData =
+    lastPart.bytes > 0 ||
+    parts.length > 2 ||
+    (basePart !== lastPart &&
+      (await findSnapshot(engine, containerId, basePart.path))?.content === 'unknown');
+  if (mayHaveData) return { ...files, content: 'unknown' };
+  // A rewrite leaves no trace of keys that were deleted.
+  return { ...files, content: /\.1\.base\.\w+$/.test(basePart.path) ? 'blank' : 'empty' };
+}

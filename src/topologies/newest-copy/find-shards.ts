@@ -1,0 +1,127 @@
+import { readContainerFile } from '../../core/docker/files/files';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { hasProcess } from '../../core/model/node-presence';
+import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { majorityChoice } from '../../core/model/sizes';
+import { includesSlot } from '../../core/model/slot-ranges';
+import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import {
+  findNodeAt,
+  masterChosenBySentinels,
+  masterOf,
+  otherNodesInContainer,
+  requireContainer,
+} from '../../core/model/topology';
+import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
+import { shardFor } from '../nodes/shard-roles';
+import { masterNamedBySentinels } from '../nodes/succession';
+import { settleAll } from '../nodes/wait';
+
+/** The data nodes of a shard that have containers. */
+export interface ShardNodes {
+  readonly nodes: readonly NodeSnapshot[];
+  /** The id of the master according to the sentinels or the cluster. */
+  readonly namedMasterId: string | undefined;
+}
+
+const dataNodesWithContainers = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter(({ intended, container }) => intended !== 'sentinel' && container);
+
+/** Ids of all servers in the containers of these nodes. */
+export function nodeIdsInSameContainers({ store }: TopologyReader, nodes: readonly NodeSnapshot[]): string[] {
+  const containers = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
+  return store.topologies.flatMap((topology) =>
+    topology.nodes.flatMap(({ id, container }) => (container && containers.has(container.id) ? [id] : [])),
+  );
+}
+
+/** The shards of some nodes, according to the servers that respond. */
+export function shardsOf(topology: TopologySnapshot, nodeIds: readonly string[]): ShardNodes[] {
+  const allNodes = dataNodesWithContainers(topology);
+  const selectedNodes = allNodes.filter(({ id }) => nodeIds.includes(id));
+  if (topology.shape !== 'cluster') {
+    const namedMasterId = (masterChosenBySentinels(topology) ?? masterNamedBySentinels(topology))?.id;
+    return selectedNodes.length > 0 ? [{ nodes: allNodes, namedMasterId }] : [];
+  }
+  const shards = new Map(
+    selectedNodes.flatMap(({ id }) => shardFor(topology, id) ?? []).map((shard) => [shard.key, shard]),
+  );
+  return [...shards.values()].map(({ master, replicas }) => ({
+    nodes: allNodes.filter((node) => node === master || replicas.includes(node)),
+    namedMasterId: (master ?? replicas.flatMap((node) => masterOf(node, topology) ?? [])[0])?.id,
+  }));
+}
+
+/** All shards, also according to the files of stopped sentinels and cluster nodes. @throws Failure */
+export async function findShards(monitor: NodeControl, topology: TopologySnapshot): Promise<ShardNodes[]> {
+  const nodes = dataNodesWithContainers(topology);
+  if (topology.shape === 'cluster') return clusterShards(monitor, topology, nodes);
+  const namedMaster =
+    masterChosenBySentinels(topology) ??
+    masterNamedBySentinels(topology) ??
+    (await findMasterInSentinelFiles(monitor, topology));
+  return [{ nodes, namedMasterId: namedMaster?.id }];
+}
+
+async function findMasterInSentinelFiles(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+): Promise<NodeSnapshot | undefined> {
+  const engine = await monitor.connect();
+  const sentinels = topology.nodes.filter(({ intended, container }) => intended === 'sentinel' && container);
+  const startups = await settleAll(sentinels.map((node) => readStartup(engine, requireContainer(node).id)));
+  const namedMasters = startups.map(
+    ({ monitors }) => monitors.flatMap(({ ip, port }) => findNodeAt(topology, ip, port) ?? [])[0],
+  );
+  return majorityChoice(namedMasters);
+}
+
+/** Labels keep the shard that a node was created for, and a stopped node may have missed a failover. So slots decide. */
+async function clusterShards(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  nodes: readonly NodeSnapshot[],
+): Promise<ShardNodes[]> {
+  const views = await settleAll(
+    nodes.map(async (node) => (await readClusterViewOrFile(monitor, topology, node))?.peers ?? []),
+  );
+  const claims = views
+    .flat()
+    .filter(({ slots }) => slots.length > 0)
+    .sort((a, b) => b.configEpoch - a.configEpoch);
+  const ownerOf = (peer: ClusterPeer | undefined): string | undefined => {
+    const latestClaim = claims.find(({ id }) => id === peer?.id);
+    const owners = (latestClaim?.slots ?? [])
+      .flat()
+      .map((slot) => claims.find(({ slots }) => includesSlot(slots, slot))?.id);
+    return owners.length === 0 || owners.includes(peer?.id) ? peer?.id : owners[0];
+  };
+  const selfEntries = views.map((peers) => peers.find(({ flags }) => flags.includes('myself')));
+  const masterIds = selfEntries.map((self, i) =>
+    ownerOf(views[i]?.find(({ id }) => id === (self?.masterId ?? self?.id))),
+  );
+  return [...new Set(masterIds)]
+    .filter((master) => master !== undefined)
+    .map((master) => ({
+      nodes: nodes.filter((_, i) => masterIds[i] === master),
+      namedMasterId: nodes.find((_, i) => selfEntries[i]?.id === master)?.id ?? master,
+    }));
+}
+
+/** A cluster node's view from its last reply, or else from its nodes.conf. @throws Failure */
+export async function readClusterViewOrFile(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+): Promise<Pick<ClusterView, 'peers' | 'open'> | undefined> {
+  if (hasProcess(node) && node.answer.kind === 'data') return node.answer.cluster;
+  if (otherNodesInContainer(node, topology.nodes).length > 0) return undefined;
+  const engine = await monitor.connect();
+  const { id } = requireContainer(node);
+  const { clusterFile = '/data/nodes.conf' } = await readStartup(engine, id);
+  const file = (await readContainerFile(engine, id, clusterFile))?.toString() ?? '';
+  return parseClusterNodes(file.replace(/^vars .*/m, ''));
+}
+
+export const topologiesWithNodes = ({ store }: TopologyReader, ids: readonly string[]): TopologySnapshot[] =>
+  store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.includes(id)));

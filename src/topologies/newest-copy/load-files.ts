@@ -1,0 +1,99 @@
+import { randomInt } from 'node:crypto';
+import { posix } from 'node:path';
+import { inspectContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { copyBetweenContainers, putFiles } from '../../core/docker/files/files';
+import { inspectImage } from '../../core/docker/images/images';
+import type { Startup } from '../../core/docker/servers/read-startup';
+import { readScripts } from '../../core/docker/servers/start-server';
+import { addModulesScript } from '../../core/model/config/bundled-modules';
+import type { DataFiles } from '../../core/model/copies/examined-copy';
+import { quoteConfigArg } from '../../core/model/quoting';
+import { randomPassword } from '../../core/model/secrets';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { requireContainer } from '../../core/model/topology';
+import { isServerProgram } from '../../core/startup/images';
+import { AOF_REPLAY_CONFIG } from '../data-files/replay';
+import { snapshotLoadFailure } from '../nodes/load-failure';
+import { startTemporaryServer, type TemporaryServer } from '../servers/temporary-server';
+
+const LOAD_FOLDER = '/loaded';
+
+/**
+ * Starts a temporary server with a copy of a stopped node's data. The node's own files stay as they are.
+ * @throws Failure, Cancelled
+ */
+export async function startServerWithFiles(
+  engine: Engine,
+  node: NodeSnapshot,
+  { directives, appendOnlyManifest }: Startup,
+  files: DataFiles,
+  signal: AbortSignal,
+): Promise<TemporaryServer> {
+  const { id } = requireContainer(node);
+  const container = await inspectContainer(engine, id, signal);
+  const password = randomPassword(randomInt);
+  const fileName = quoteConfigArg(posix.basename(files.path));
+  const appendOnlyLines = [
+    ...AOF_REPLAY_CONFIG,
+    `appendfilename ${quoteConfigArg(posix.basename(appendOnlyManifest, '.manifest'))}`,
+    ...(files.path === files.parts[0]?.path ? [] : [`appenddirname ${fileName}`]),
+  ];
+  const lines = [
+    `requirepass ${password}`,
+    `dir ${LOAD_FOLDER}`,
+    'databases 1024',
+    'save ""',
+    ...(files.kind === 'aof' ? appendOnlyLines : [`dbfilename ${fileName}`]),
+    ...directives
+      .filter(([directive]) => directive === 'loadmodule')
+      .map((args) => args.map(quoteConfigArg).join(' ')),
+  ];
+  const fill = async (helperId: string, port: number): Promise<void> => {
+    const owner = { uid: 0, gid: 0 };
+    const conf = {
+      ...owner,
+      path: 'loaded.conf',
+      mode: 0o600,
+      content: `port ${port}\n${lines.join('\n')}\n`,
+    };
+    await putFiles(engine, helperId, '/', [conf], {
+      folders: [{ ...owner, path: LOAD_FOLDER.slice(1), mode: 0o700 }],
+      signal,
+    });
+    await copyBetweenContainers(
+      engine,
+      { container: id, path: files.path },
+      { container: helperId, folder: LOAD_FOLDER },
+      signal,
+    );
+  };
+  const options = {
+    name: node.name,
+    image: container.Image,
+    setup: addModulesScript(await readStartScripts(engine, container, signal), '/loaded.conf'),
+    command: '"$(command -v valkey-server || command -v redis-server)" /loaded.conf',
+    waitingFor: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
+    fill,
+    login: async () => ({ password }),
+    failure: (output: string) => snapshotLoadFailure(node.name, container.Config.Image, output),
+  };
+  return startTemporaryServer(engine, options, signal);
+}
+
+/**
+ * The scripts that may have given a server its modules. Those of the image count too, because a command such as
+ * `redis-stack-server` loads the same modules in a way that cannot be read. @throws Failure, Cancelled
+ */
+async function readStartScripts(
+  engine: Engine,
+  container: Awaited<ReturnType<typeof inspectContainer>>,
+  signal: AbortSignal,
+): Promise<string> {
+  // A module that the node lacks could leave data in a backup that the node cannot load.
+  if (isServerProgram(posix.basename(container.Path))) return '';
+  const { entrypoint, cmd } = await inspectImage(engine, container.Image, signal);
+  const args = [container.Path, ...container.Args, ...entrypoint, ...cmd];
+  return (await readScripts(engine, container, args, signal)).join('\n');
+}

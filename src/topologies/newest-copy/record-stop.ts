@@ -1,0 +1,94 @@
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { readStopRecords, writeStopRecord } from '../../core/docker/records/stop-records';
+import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { listDataFiles } from '../../core/model/copies/examined-copy';
+import { buildStopRecord, findStopRecord } from '../../core/model/copies/stop-record';
+import { warnOnError } from '../../core/model/failure';
+import { type Info, parseInfo } from '../../core/model/parse/info';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { dataNodes, observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { timeLimits } from '../../core/time-limits';
+import type { NodeInTopology } from '../nodes/node-handle';
+import { pauseCommands } from '../nodes/pause-commands';
+import { isExpectedError } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
+import { findDataFiles } from './data-files';
+import { inspectNode } from './read-member';
+
+/**
+ * Stops or kills a node by calling `stopOrKill`, and records where its data lies in its replication stream. A record
+ * that cannot be taken only costs a later start a comparison or a backup, so the node is stopped all the same.
+ * @throws what `stopOrKill` throws
+ */
+export async function withStopRecord(
+  monitor: NodeControl,
+  { node, topology }: NodeInTopology,
+  method: 'stop' | 'kill',
+  stopOrKill: () => Promise<void>,
+): Promise<void> {
+  const warnUnrecorded = warnOnError(
+    monitor.log,
+    `the position of ${node.name} was not recorded`,
+    isExpectedError,
+  );
+  const isWorthRecording =
+    node.answer.kind === 'data' &&
+    node.container?.state === 'running' &&
+    dataNodes(topology).length > 1 &&
+    otherNodesInContainer(node, topology.nodes).length === 0;
+  const isKilled = method === 'kill';
+  const info = isWorthRecording
+    ? await readFinalInfo(monitor, node, isKilled).catch(warnUnrecorded)
+    : undefined;
+  await stopOrKill();
+  if (info) await recordStop(monitor, { node, topology }, info, isKilled).catch(warnUnrecorded);
+}
+
+async function readFinalInfo(monitor: NodeControl, node: NodeSnapshot, isKilled: boolean): Promise<Info> {
+  // The pause keeps this reply true. What a file gains after it proves no offset, because a script can write to the file alone
+  // (redis.set_repl). A master that is stopped has been paused already.
+  const isMaster = observedRole(node) === 'master';
+  const pauseIfNeeded = isKilled === isMaster ? pauseCommands('pause') : [];
+  const connection = await monitor.connectionTo(node.id);
+  const reply = (await connection.batch([...pauseIfNeeded, ['INFO', 'all']], timeLimits.poll)).at(-1);
+  if (reply instanceof Error) throw reply;
+  return parseInfo(String(reply));
+}
+
+async function recordStop(
+  monitor: NodeControl,
+  { node, topology }: NodeInTopology,
+  info: Info,
+  isKilled: boolean,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const { id: container } = requireContainer(node);
+  const dataFiles = await findDataFiles(engine, container, await readStartup(engine, container));
+  const parts = info.get('aof_enabled') === '1' ? (dataFiles?.parts ?? []) : [];
+  const previousRecord = findStopRecord(await readStopRecords(engine), node.id, container);
+  const recordFields = buildStopRecord({ info, parts, isKilled, previousRecord });
+  const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
+  await writeStopRecord(engine, topology, {
+    node: node.id,
+    container,
+    startedAt,
+    files: listDataFiles(dataFiles),
+    ...recordFields,
+  });
+}
+
+/** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
+export async function recordConsent({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
+  const engine = await monitor.connect();
+  const { State } = await inspectContainer(engine, requireContainer(node).id);
+  await writeTakeDownRecord(engine, topology, {
+    kind: 'consent',
+    topology: topology.id,
+    node: node.id,
+    container: requireContainer(node).id,
+    startedAt: State.StartedAt,
+    files: State.Running ? undefined : (await inspectNode(monitor, { node, topology })).fileParts,
+  });
+}

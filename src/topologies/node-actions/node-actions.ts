@@ -1,0 +1,214 @@
+import type { EngineAction } from '../../core/activity/timeline-event';
+import type { Application } from '../../core/application';
+import type { ContainerCapability } from '../../core/model/capabilities';
+import { rethrowWithChanges } from '../../core/model/failure';
+import { restartEffects, startEffects, stopEffects } from '../../core/model/health/effects';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
+import { joinTexts, nameList, type Text, text } from '../../core/model/text';
+import type { EngineMonitor } from '../../core/monitor/engine-monitor';
+import type { NodeInTopology } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { settleAll } from '../nodes/wait';
+import { prepareEndOfPartition } from '../partition/restarted-masters';
+import { runOperation } from '../run-operation';
+import { resumeLeftoverSentinelPauses } from '../start-stop/left-behind';
+import {
+  killNodes,
+  pauseNodes,
+  restartNodes,
+  type StopNodesOptions,
+  startNodes,
+  stopNodes,
+  topologiesToRebuild,
+  unpauseNodes,
+} from '../start-stop/lifecycle';
+import {
+  confirmKilled,
+  confirmPaused,
+  confirmStarted,
+  confirmStopped,
+  confirmUnpaused,
+  type NodeStateCheck,
+} from '../verify/node-states';
+
+export interface SelectedNode extends NodeInTopology {
+  /** Its container runs, but its server has not answered, so a start only waits for it. */
+  readonly isOnlyAwaited?: boolean;
+}
+
+/** An action on the containers of nodes, and how the activity describes it. */
+interface NodeAction {
+  /** The capability that every chosen node must have. */
+  readonly capability: ContainerCapability;
+  readonly run: (
+    monitor: EngineMonitor,
+    nodeIds: string[],
+    operation: OperationContext,
+    options: StopNodesOptions,
+  ) => Promise<readonly Remark[]>;
+  readonly confirm: NodeStateCheck;
+  readonly doing: (subject: Text) => Text;
+  readonly done: (subject: Text) => Text;
+  readonly effects?: (topology: TopologySnapshot, nodeIds: readonly string[]) => OperationEffects | undefined;
+  readonly gathers: readonly EngineAction[];
+  /** Whether the topology is locked while the action runs. */
+  readonly isExclusive: (monitor: EngineMonitor, nodeIds: readonly string[]) => boolean | 'ifNeeded';
+}
+
+export const NODE_ACTIONS = {
+  /**
+   * Not exclusive, so that a node killed during an operation can be started again; the exception is a start that would
+   * first have to change other nodes, or to create what was removed.
+   */
+  start: {
+    capability: 'startable',
+    run: (monitor, nodeIds, operation) => startNodes(monitor, nodeIds, operation),
+    confirm: confirmStarted,
+    doing: (subject) => text('Starting {0}', subject),
+    done: (subject) => text('Started {0}', subject),
+    effects: startEffects,
+    gathers: ['start'],
+    isExclusive: (monitor, nodeIds) => topologiesToRebuild(monitor, nodeIds).length > 0 || 'ifNeeded',
+  },
+  /** Graceful: servers may save first. */
+  stop: {
+    capability: 'stoppable',
+    run: stopNodes,
+    confirm: confirmStopped,
+    doing: (subject) => text('Stopping {0}', subject),
+    done: (subject) => text('Stopped {0}', subject),
+    effects: stopEffects,
+    gathers: ['end'],
+    isExclusive: () => true,
+  },
+  restart: {
+    capability: 'stoppable',
+    run: restartNodes,
+    confirm: confirmStarted,
+    doing: (subject) => text('Restarting {0}', subject),
+    done: (subject) => text('Restarted {0}', subject),
+    effects: restartEffects,
+    gathers: ['end', 'start'],
+    isExclusive: () => true,
+  },
+  /**
+   * Freezes nodes: connections stay open, but nothing answers. This is fault injection, so it is possible at any time.
+   */
+  pause: {
+    capability: 'pausable',
+    run: pauseNodes,
+    confirm: confirmPaused,
+    doing: (subject) => text('Pausing {0}', subject),
+    done: (subject) => text('Paused {0}', subject),
+    gathers: ['pause'],
+    isExclusive: () => false,
+  },
+  unpause: {
+    capability: 'unpausable',
+    run: unpauseNodes,
+    confirm: confirmUnpaused,
+    doing: (subject) => text('Unpausing {0}', subject),
+    done: (subject) => text('Unpaused {0}', subject),
+    gathers: ['unpause'],
+    isExclusive: () => 'ifNeeded',
+  },
+  /** SIGKILL without warning, like a crash. Like pausing, it needs a running container and is possible at any time. */
+  kill: {
+    capability: 'pausable',
+    run: killNodes,
+    confirm: confirmKilled,
+    doing: (subject) => text('Killing {0}', subject),
+    done: (subject) => text('Killed {0}', subject),
+    gathers: ['end'],
+    isExclusive: () => false,
+  },
+} as const satisfies Record<string, NodeAction>;
+
+export type NodeActionName = keyof typeof NODE_ACTIONS;
+
+/** How an action is described while it runs and afterwards, and the names of the nodes that it changes. */
+export function describeNodeAction(
+  name: NodeActionName,
+  selectedNodes: readonly SelectedNode[],
+  subject: (names: readonly string[]) => Text,
+): { doing: Text; done: Text; changed: string[] } {
+  const namesOf = (subset: readonly SelectedNode[]): string[] => subset.map(({ node }) => node.name);
+  const changedNames = namesOf(selectedNodes.filter(({ isOnlyAwaited }) => !isOnlyAwaited));
+  if (changedNames.length === 0 && selectedNodes.length > 0) {
+    const doing = text('Waiting for {0} to respond', subject(namesOf(selectedNodes)));
+    return { doing, done: text('None of these nodes had to be started'), changed: changedNames };
+  }
+  const { doing, done }: NodeAction = NODE_ACTIONS[name];
+  return { doing: doing(subject(changedNames)), done: done(subject(changedNames)), changed: changedNames };
+}
+
+/**
+ * Runs an action on nodes, which may belong to several topologies. Each topology's activity records its own nodes.
+ * @returns side effects that the user should know about
+ * @throws Failure, Cancelled
+ */
+export async function runNodeAction(
+  app: Application,
+  name: NodeActionName,
+  selectedNodes: readonly SelectedNode[],
+  operation: OperationContext,
+  options: StopNodesOptions = {},
+): Promise<readonly Remark[]> {
+  const { run, confirm, effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
+  const topologies = new Map(selectedNodes.map(({ topology }) => [topology.id, topology]));
+  const ids = selectedNodes.map(({ node }) => node.id);
+  const resumeLeftoverPauses = async (wakingNodeIds?: readonly string[]): Promise<Remark[]> => {
+    const remarks: Remark[] = [];
+    for (const topology of topologies.values())
+      remarks.push(...(await resumeLeftoverSentinelPauses(app, topology, operation, wakingNodeIds)));
+    return remarks;
+  };
+  const runAndConfirm = async (innerOperation: OperationContext): Promise<readonly Remark[]> => [
+    ...(await run(app.monitor, ids, innerOperation, options)),
+    ...(await confirm(app.monitor, ids, innerOperation)),
+  ];
+  let runInAllTopologies = runAndConfirm;
+  for (const topology of topologies.values()) {
+    const inner = runInAllTopologies;
+    const nodesOfTopology = selectedNodes.filter((one) => one.topology.id === topology.id);
+    const nodeIds = nodesOfTopology.map(({ node }) => node.id);
+    const { doing, done } = describeNodeAction(name, nodesOfTopology, (names) =>
+      names.length === 1 ? text('{0}', names.join()) : text('{0} nodes', names.length),
+    );
+    const describeEnd = (remarks: readonly Remark[]) => {
+      const ownRemarks = remarks.filter((remark) => nodeIds.includes(remark.node));
+      return {
+        severity: ownRemarks.length > 0 ? ('warning' as const) : ('info' as const),
+        what: joinTexts([done, ...ownRemarks.map(({ what }) => what)], '. ') ?? done,
+      };
+    };
+    const operationOptions = {
+      doing,
+      effects: effects?.(topology, ids),
+      exclusive: isExclusive(app.monitor, nodeIds),
+      startsNodes: gathers.includes('start'),
+      entry: { nodes: nodeIds, stepActions: gathers, describeOutcome: describeEnd },
+    };
+    runInAllTopologies = (innerOperation) =>
+      runOperation(app, topology, operationOptions, innerOperation, inner);
+  }
+  // Sentinels that we have left paused must not wake up before an old master is a replica, so a start goes first.
+  const remarksBefore = name === 'unpause' || name === 'restart' ? await resumeLeftoverPauses(ids) : [];
+  const partitionFinishers = gathers.includes('start')
+    ? await settleAll([...topologies.values()].map((topology) => prepareEndOfPartition(app, topology)))
+    : [];
+  const remarks = await app.features
+    .recordExerciseAction(app.monitor, name, selectedNodes, () => runInAllTopologies(operation))
+    .catch(rethrowWithChanges(() => remarksBefore.map(({ what }) => what)));
+  const completedChanges = () => [
+    describeNodeAction(name, selectedNodes, nameList).done,
+    ...remarks.map(({ what }) => what),
+  ];
+  const remarksAfter = gathers.includes('start')
+    ? await resumeLeftoverPauses().catch(rethrowWithChanges(completedChanges))
+    : [];
+  for (const finishPartition of partitionFinishers)
+    await finishPartition?.(operation).catch(rethrowWithChanges(completedChanges));
+  return [...remarksBefore, ...remarks, ...remarksAfter];
+}

@@ -1,0 +1,43 @@
+import { isVersionAtLeast } from '../../core/model/images/server-version';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { RedisCommand } from './commands';
+
+/**
+ * How writes are held. `pause`: CLIENT PAUSE WRITE, which expires by itself. `refuse`: min-replicas-to-write set out of
+ * reach, so writers get an error instead of waiting. `server`: the server does it itself.
+ */
+export type PauseMethod = 'pause' | 'refuse' | 'server';
+
+/**
+ * The server resumes writes by itself after this time, even if this process is gone. It is much longer than a switch
+ * takes.
+ */
+export const WRITE_PAUSE_DURATION_MS = 2000;
+
+/** A master refuses writes without this many replicas, which is more than any has. A lag of 0 s would disable the rule. */
+export const REFUSE_WRITES_SETTINGS = {
+  'min-replicas-max-lag': '10',
+  'min-replicas-to-write': '1000',
+} as const;
+
+/** The commands that pause writes on a master. @param durationMs the time after which a pause expires by itself */
+export function pauseCommands(method: PauseMethod, durationMs = WRITE_PAUSE_DURATION_MS): RedisCommand[] {
+  if (method === 'pause') return [['CLIENT', 'PAUSE', String(durationMs), 'WRITE']];
+  return method === 'refuse'
+    ? Object.entries(REFUSE_WRITES_SETTINGS).map((one) => ['CONFIG', 'SET', ...one])
+    : [];
+}
+
+export const UNPAUSE_COMMAND: RedisCommand = ['CLIENT', 'UNPAUSE'];
+
+/**
+ * How writes can be held on a server: with CLIENT PAUSE WRITE from Redis 6.2 on, by refusing them on older ones;
+ * undefined if neither works.
+ */
+export function pauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): PauseMethod | undefined {
+  const { product, version } = answer.kind === 'data' ? answer.server : {};
+  const [major = 0, minor = 0] = (version ?? '').split('.').map(Number);
+  const server = { product: product ?? 'redis', major, minor, full: version ?? '' };
+  if (isVersionAtLeast(server, 6, 2)) return 'pause';
+  return isVersionAtLeast(server, 5, 0) ? 'refuse' : undefined;
+}

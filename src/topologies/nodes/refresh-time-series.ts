@@ -1,0 +1,77 @@
+import { errorMessage, Failure } from '../../core/model/failure';
+import { needsClusterRefresh } from '../../core/model/observed/time-series';
+import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { text } from '../../core/model/text';
+import type { ServerAccess } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { isLoading } from '../../core/redis/reply';
+import { cancelableDelay } from '../../core/wait';
+import { isServerRequestError } from './server-errors';
+import { NotYet, settleAll, waitUntil, waitWithProgress } from './wait';
+
+/** Nodes usually exchange pings within a few seconds. */
+const GOSSIP_TIMEOUT_MS = 15_000;
+
+/**
+ * Tells the time series module of each node who the masters are now. Before Redis 8.10, it would otherwise answer
+ * queries such as TS.MRANGE from one shard, or ask former masters. Only clusters that Topology Lab created are changed.
+ * A failure on a node is only logged, so it does not change the outcome of the preceding operation.
+ * @param startOperation the operation, if it has started nodes: those that are still loading their data are then waited
+ * for
+ * @throws Cancelled during that wait
+ */
+export async function refreshTimeSeries(
+  monitor: ServerAccess,
+  topologyId: string,
+  startOperation?: OperationContext,
+): Promise<void> {
+  const topology = monitor.store.get(topologyId);
+  if (topology?.shape !== 'cluster' || topology.origin !== 'created') return;
+  // The nodes' last answers are no guide here: a node that has just started has not been polled yet.
+  const runningNodes = topology.nodes.filter((node) => node.container?.state === 'running');
+  await settleAll(
+    runningNodes.map(async ({ id, name }) => {
+      const refresh = async (reportCause?: (cause: string) => void): Promise<void> => {
+        for (;;)
+          try {
+            return await refreshTimeSeriesOn(await monitor.connectionTo(id));
+          } catch (error) {
+            if (!isServerRequestError(error) && !(error instanceof Failure)) throw error;
+            if (!startOperation || !isLoading(error))
+              return monitor.log.warn(
+                `time series on ${name} may not know the other masters: ${errorMessage(error)}`,
+              );
+            reportCause?.(errorMessage(error));
+            await cancelableDelay(200, startOperation.signal);
+          }
+      };
+      await (startOperation
+        ? waitWithProgress(startOperation.step, text('Waiting for {0} to respond', name), refresh)
+        : refresh());
+    }),
+  );
+}
+
+/** {@link refreshTimeSeries} for one node. @throws Failure, NoRoute, NoReply, ServerError */
+export async function refreshTimeSeriesOn(connection: NodeConnection): Promise<void> {
+  // Unlike MODULE LIST, this is answered while the server is loading.
+  const modules = String(await connection.run(['INFO', 'modules']));
+  if (!needsClusterRefresh(modules)) return;
+  // Right after a restart, a master's hostname can be unknown for a moment. The module would keep "?" as its address.
+  const knowsEndpoints = async (): Promise<boolean> => {
+    const ranges: unknown = await connection.run(['CLUSTER', 'SLOTS']);
+    return Array.isArray(ranges) && ranges.every(([, , [endpoint]]) => endpoint !== '?');
+  };
+  const refresh = async (): Promise<NotYet | undefined> => {
+    const knewEndpoints = await knowsEndpoints();
+    await connection.run(['TIMESERIES.REFRESHCLUSTER']);
+    return knewEndpoints && (await knowsEndpoints())
+      ? undefined
+      : new NotYet('the hostname of a master is unknown');
+  };
+  await waitUntil(text('{0}', 'TIMESERIES.REFRESHCLUSTER'), refresh, {
+    signal: NEVER_ABORTED,
+    timeoutMs: GOSSIP_TIMEOUT_MS,
+    everyMs: 200,
+  });
+}

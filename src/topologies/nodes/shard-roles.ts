@@ -1,0 +1,47 @@
+import { seesAllDataNodesDown } from '../../core/model/answers/peer-reports';
+import { allSentinelViews } from '../../core/model/health/node-health';
+import { isRunningAndConnected } from '../../core/model/node-presence';
+import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
+import {
+  findNodeAt,
+  observedRole,
+  promotedNodeIn,
+  promotedReplicaIn,
+  type Shard,
+  topologyStructure,
+} from '../../core/model/topology';
+
+/** The shard that a master or replica belongs to. Without a node, the only shard; undefined if there are several. */
+export function shardFor(snapshot: TopologySnapshot, nodeId: string | undefined): Shard | undefined {
+  const { shards } = topologyStructure(snapshot);
+  if (nodeId === undefined) return shards.length === 1 ? shards[0] : undefined;
+  return shards.find((s) => s.master?.id === nodeId || s.replicas.some((r) => r.id === nodeId));
+}
+
+/** The name of a sentinel that is running a failover; undefined if there is none. */
+export function findFailingOverSentinel(snapshot: TopologySnapshot): string | undefined {
+  return allSentinelViews(snapshot).find(
+    ({ view }) =>
+      (view.failoverState || view.flags.includes('failover_in_progress')) &&
+      !isElectionFutile(view, snapshot) &&
+      !awaitsPromotedNode(view, snapshot),
+  )?.node;
+}
+
+/** A sentinel neither ends nor abandons a failover while the node that it has promoted is down (sentinel.c, sentinelFailoverDetectEnd). */
+function awaitsPromotedNode(view: SentinelView, snapshot: TopologySnapshot): boolean {
+  if (view.failoverState !== 'reconf_slaves') return false;
+  const promoted = promotedNodeIn(view, snapshot);
+  return promoted?.container
+    ? !isRunningAndConnected(promoted)
+    : promotedReplicaIn(view)?.flags.includes('s_down') === true;
+}
+
+/** A sentinel that has only ever seen a replica knows nobody to promote, yet goes on holding elections. */
+function isElectionFutile(view: SentinelView, snapshot: TopologySnapshot): boolean {
+  const monitored = findNodeAt(snapshot, view.masterIp, view.masterPort);
+  // Elections are also futile if all addresses that the sentinel knows are outdated.
+  // But if its master's address is that of a stopped container, that master may come back.
+  if (!monitored?.container && seesAllDataNodesDown(view)) return true;
+  return view.replicas.length === 0 && monitored !== undefined && observedRole(monitored) === 'replica';
+}

@@ -1,0 +1,21 @@
+import type { ConfigChange } from '../../core/model/config/edit';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+
+/** Values by the name of their setting, as servers report them. */
+export type SettingValues = ReadonlyMap<string, string>;
+
+/** The differences that the nodes have after a rolling restart. */
+export interface RestartChange {
+  readonly image?: string | undefined;
+  /** For data nodes only. */
+  readonly config?: ConfigChange | undefined;
+}
+
+/** Podman lists images with their registry and tag. */
+const shortImage = (image: string): string =>
+  image.replace(/^(docker\.io\/|localhost\/)?(library\/)?/, '').replace(/:latest$/, '');
+
+export const needsImage = ({ container }: NodeSnapshot, { image }: RestartChange): boolean =>
+  image !== undefined && container !== undefined && shortImage(container.image) !== shortImage(image);
+
+export const isDataNode = ({ intended }: NodeSnapshot): boolean => intended !== 'sentinel';

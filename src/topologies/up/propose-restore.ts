@@ -1,0 +1,141 @@
+import type { Application } from '../../core/application';
+import type { Backup } from '../../core/model/backup';
+import { assertActionPossible } from '../../core/model/conditions';
+import { Failure } from '../../core/model/failure';
+import { formatBytes, formatCount } from '../../core/model/format';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { keyCountOf, mastersOf } from '../../core/model/topology';
+import {
+  importIntoTopology,
+  type RestoreResult,
+  restoreAsNewTopology,
+  restoreTopology,
+} from '../backup/backup';
+import { totalKeys } from '../backup/backup-layout';
+import { findImportData } from '../backup/data-sources';
+import { withUpload } from '../backup/import-data';
+import { oneShardRemarks, refuseOneShard } from '../backup/one-shard';
+import { checkRestore } from '../backup/restore-backup';
+import { queryTopology } from '../find-topologies';
+import { sum } from '../nodes/keyspace';
+import type { Confirmation, Proposal } from '../proposal';
+import { proposeCreation } from './propose-creation';
+
+/** Finds a backup by name or id. @throws Failure that lists the existing ones */
+export function selectBackup<T extends Pick<Backup, 'id' | 'name'>>(
+  backups: readonly T[],
+  nameOrId: string,
+): T {
+  const [match, ...others] = backups.filter(({ id, name }) => id === nameOrId || name === nameOrId);
+  if (!match)
+    throw new Failure(text('There is no backup {0}', nameOrId), {
+      why: `known: ${backups.map(({ name }) => name).join(', ') || 'none'}`,
+    });
+  if (others.length === 0) return match;
+  const ids = [match, ...others].map(({ id }) => id).join(', ');
+  throw new Failure(text('Several backups are named {0}. Use one of their ids: {1}', nameOrId, ids));
+}
+
+/** Plans to replace a topology's data with a backup. @throws Failure */
+export async function proposeRestore(
+  app: Application,
+  topology: TopologySnapshot,
+  backup: Backup,
+): Promise<Proposal<RestoreResult>> {
+  const current = await queryTopology(app, topology.id);
+  assertActionPossible(current, 'restore');
+  refuseOneShard(backup, current);
+  const sourceDescription = text(
+    'The data is replaced by the backup "{0}" (keys: {1}), except for keys that have expired since the backup was made.',
+    backup.name,
+    formatCount(totalKeys(backup)),
+  );
+  return {
+    ...(await replacementConfirmation(
+      app,
+      topology,
+      joinTexts([sourceDescription, ...oneShardRemarks(backup)], ' ') ?? sourceDescription,
+    )),
+    check: (operation) => checkRestore(app.monitor, backup, topology.id, operation),
+    run: (operation) => restoreTopology(app, backup, topology, operation),
+  };
+}
+
+/** Plans to replace a topology's data with that of files or folders. @throws Failure */
+export async function proposeImport(
+  app: Application,
+  topology: TopologySnapshot,
+  paths: readonly string[],
+): Promise<Proposal<RestoreResult>> {
+  assertActionPossible(await queryTopology(app, topology.id), 'restore');
+  const data = await findImportData(paths);
+  const sourceDescription = text('The current data is replaced by the data in {0}.', paths.join(', '));
+  return {
+    ...(await replacementConfirmation(
+      app,
+      topology,
+      joinTexts([sourceDescription, ...data.remarks], ' ') ?? sourceDescription,
+    )),
+    lines: data.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
+    check: (operation) =>
+      withUpload(app.monitor, data, topology.id, operation, (upload) =>
+        checkRestore(app.monitor, upload, topology.id, operation),
+      ),
+    run: (operation) => importIntoTopology(app, paths, topology, operation),
+  };
+}
+
+/** Plans a new topology like the one that a backup was taken from, with its data. @throws Failure */
+export async function proposeRestoreAsNew(
+  app: Application,
+  name: string,
+  backup: Backup,
+): Promise<Proposal<{ readonly id: string; readonly what: Text }>> {
+  if (!backup.spec)
+    throw new Failure(text('The backup "{0}" comes from servers that were created elsewhere', backup.name), {
+      next: text('Create a topology, then restore the backup into it.'),
+    });
+  const creation = await proposeCreation(app, { ...backup.spec, name });
+  return {
+    ...creation,
+    remarks: [...oneShardRemarks(backup), ...creation.remarks],
+    run: (operation) => restoreAsNewTopology(app, backup, name, operation),
+  };
+}
+
+/**
+ * The confirmation to show before a topology's data is replaced.
+ * @param sourceDescription says what replaces the data
+ */
+async function replacementConfirmation(
+  { monitor, features }: Application,
+  topology: TopologySnapshot,
+  sourceDescription: Text,
+): Promise<Confirmation> {
+  const { name, nodes } = topology;
+  const keys = sum(mastersOf(topology).map(keyCountOf));
+  const programs = await features.programNames(
+    monitor,
+    nodes.filter(({ answer }) => answer.kind === 'data'),
+  );
+  const names = joinTexts(programs, ', ');
+  const deletionRemark = text(
+    'This deletes its current data: all keys ({0}), functions and search indexes.',
+    formatCount(keys),
+  );
+  const advice = text(
+    'Clients can neither read nor write meanwhile. If the restore fails or is canceled, the current data is put back.',
+  );
+  const backupRemarks =
+    keys > 0 && topology.temporary !== 'inUse' ? [text('The current data is kept as a new backup.')] : [];
+  const programRemarks = names
+    ? [text('Connected now: {0}. These programs get errors until the restore has ended.', names)]
+    : [];
+  return {
+    title: text('Replace the data of {0}?', name),
+    remarks: [deletionRemark, sourceDescription, ...backupRemarks, advice, ...programRemarks],
+    brief: [deletionRemark, sourceDescription, ...backupRemarks, ...programRemarks],
+    lines: [],
+  };
+}

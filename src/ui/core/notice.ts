@@ -1,0 +1,13 @@
+import type { Text } from '../../core/model/text';
+
+/** A button of a notification. */
+export interface Offer {
+  readonly title: string;
+  readonly run: () => unknown;
+}
+
+export interface Notice {
+  readonly what: Text;
+  readonly severity?: 'warning' | 'error';
+  readonly offers?: readonly Offer[];
+}

@@ -1,0 +1,366 @@
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import * as vscode from 'vscode';
+import { l10n } from 'vscode';
+import { pageHtml } from '../../../webview-ui/shell';
+import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
+import { Cancelled, errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { summarizeNextStart } from '../../core/model/observed/next-start';
+import { EngineMonitor } from '../../core/monitor/engine-monitor';
+import type { TopologySource } from '../../core/monitor/roles';
+import { ClientAccessWatch } from '../../diagnosis/watch/client-access-watch';
+import { runningDrills } from '../../drills/drill/running-drills';
+import { ProgramList } from '../../drills/programs/connected-programs';
+import { transcriptOf } from '../../learn/console/transcript';
+import {
+  type CallResult,
+  type HostCall,
+  type MessageToPage,
+  type PageCall,
+  parseToHost,
+  type RequestedView,
+  readConsoleLayout,
+  WORKING_INTERVAL_MS,
+} from '../../protocol';
+import { t } from '../core/localize';
+import type { Offer } from '../core/notice';
+import { DashboardDrill } from '../drills/shown-drill';
+import { stepStatuses } from '../learn/step-statuses';
+import { UpdateThrottle } from './pace';
+import { type PageDataSources, PageFeed } from './page-feed';
+
+/** The keys in the workspace's storage. */
+const AS_TABLE_KEY = 'dashboard.asTable';
+const CONSOLE_LAYOUT_KEY = 'dashboard.consoleLayout';
+
+/** Changes within this interval are sent together, ms. */
+const UPDATE_DELAY_MS = 100;
+
+export interface PanelOptions {
+  readonly extensionUri: vscode.Uri;
+  /** Keeps whether the user prefers the table of nodes. */
+  readonly workspaceState: vscode.Memento;
+  readonly monitor: TopologySource;
+  readonly log: Log;
+  /** @throws PageFailure, Cancelled */
+  readonly runPageCall: (topologyId: string, call: HostCall) => Promise<unknown>;
+  readonly records: PageDataSources;
+}
+
+/** A failure as a page shows it: one message, and the same remedies as in a notification. */
+export class PageFailure extends Error {
+  override readonly name = 'PageFailure';
+  constructor(
+    message: string,
+    readonly remedies: readonly Offer[],
+  ) {
+    super(message);
+  }
+}
+
+/** A topology's dashboard panel: keeps its page up to date while it is visible, and handles the page's calls. */
+export class DashboardPanel implements vscode.Disposable {
+  readonly #panel: vscode.WebviewPanel;
+  readonly #topologyId: string;
+  readonly #options: PanelOptions;
+  readonly #feed: PageFeed;
+  readonly #programs: ProgramList;
+  readonly #access: ClientAccessWatch;
+  readonly #drill: DashboardDrill;
+  readonly #logRefusal: (message: string) => void;
+  readonly #subscriptions: vscode.Disposable[];
+  /** Calls in progress by id, each with the timer that tells the page so. */
+  readonly #callTimers = new Map<number, NodeJS.Timeout>();
+  /** The remedies offered to the page; each is identified by its position. */
+  readonly #remedies: Offer[] = [];
+  #updateTimer: NodeJS.Timeout | undefined;
+  #pendingView: RequestedView | undefined;
+  /** The node that was selected in the tree since the page was last updated. */
+  #selectedNodeId: string | undefined;
+  #isPageReady = false;
+  #hasConsole = false;
+  #watchesSteps = false;
+  #isDisposed = false;
+  #visible: boolean | undefined;
+  readonly #throttle = new UpdateThrottle(() => this.#scheduleUpdate());
+
+  constructor(panel: vscode.WebviewPanel, topologyId: string, options: PanelOptions) {
+    this.#panel = panel;
+    this.#topologyId = topologyId;
+    this.#options = options;
+    // In English, there is no bundle of translations.
+    this.#feed = new PageFeed(() => l10n.bundle ?? {}, options.records);
+    this.#programs = new ProgramList(
+      options.monitor,
+      () => this.#scheduleUpdate(),
+      () => options.records.activity.latest(topologyId, MAX_ACTIVITY_ENTRIES),
+    );
+    this.#access = new ClientAccessWatch(options.monitor, () => this.#scheduleUpdate());
+    this.#drill = new DashboardDrill(options.monitor.store, topologyId);
+    this.#logRefusal = createRefusalLogger(options.log, options.monitor.now);
+    const unsubscribe = options.monitor.store.subscribe((change) => {
+      if (change.kind !== 'topology' || change.id === topologyId) this.#scheduleUpdate();
+    });
+    const { activity, migrations, findings, nextStarts } = options.records;
+    const unsubscribeSources = [activity, migrations, findings, nextStarts ?? [], runningDrills, stepStatuses]
+      .flat()
+      .map((source) =>
+        source.onChange((id) => {
+          if (id === topologyId) this.#scheduleUpdate();
+        }),
+      );
+    // Only the topologies of an engine have a console.
+    const transcript =
+      options.monitor instanceof EngineMonitor ? transcriptOf(options.monitor, topologyId) : undefined;
+    const unsubscribeConsole = transcript?.onChange((change) => {
+      // A page that is loaded later asks for a replay.
+      if (this.#visible) this.#post({ kind: 'console', ...change });
+    });
+    this.#subscriptions = [
+      ...[unsubscribeConsole ?? [], unsubscribe, unsubscribeSources]
+        .flat()
+        .map((dispose) => new vscode.Disposable(dispose)),
+      panel.webview.onDidReceiveMessage((message) => this.#onMessage(message)),
+      panel.onDidChangeViewState(() => this.#onVisibilityChanged()),
+    ];
+    this.#loadPage(this.#pendingMessages());
+    this.#onVisibilityChanged();
+  }
+
+  /** Opens a view in the page, now or as soon as the page has the topology. */
+  show(view: RequestedView): void {
+    this.#pendingView = view;
+    this.#selectedNodeId = undefined;
+    this.#scheduleUpdate();
+  }
+
+  /** Tells the page which node was selected in the tree. */
+  selectNode(nodeId: string): void {
+    this.#selectedNodeId = nodeId;
+    this.#scheduleUpdate();
+  }
+
+  /** Stops serving the page. The panel itself is closed by VS Code or {@link DashboardPanels}. */
+  dispose(): void {
+    this.#isDisposed = true;
+    clearTimeout(this.#updateTimer);
+    this.#programs.dispose();
+    this.#access.dispose();
+    for (const timer of this.#callTimers.values()) clearInterval(timer);
+    this.#options.monitor.setViewing(this.#viewerId, undefined);
+    vscode.Disposable.from(...this.#subscriptions).dispose();
+    this.#throttle.reset();
+    this.#callTimers.clear();
+    if (this.#hasConsole) void this.#runCall({ name: 'console', action: 'close' });
+    if (this.#watchesSteps) void this.#runCall({ name: 'step', action: 'unwatch' });
+  }
+
+  get #viewerId(): string {
+    return `panel:${this.#topologyId}`;
+  }
+
+  /** VS Code discards a hidden page and loads it again when it is shown; the page then reports that it is ready. */
+  #onVisibilityChanged(): void {
+    const { visible } = this.#panel;
+    if (visible === this.#visible) return;
+    this.#visible = visible;
+    this.#options.monitor.setViewing(this.#viewerId, visible ? this.#topologyId : undefined);
+    if (visible) {
+      this.#scheduleUpdate();
+      return;
+    }
+    this.#isPageReady = false;
+    // VS Code reloads the page from this HTML when it is shown again, so it must not contain data that will be stale by
+    // then.
+    this.#loadPage([]);
+  }
+
+  #loadPage(initialMessages: readonly MessageToPage[]): void {
+    const { extensionUri, workspaceState } = this.#options;
+    this.#panel.webview.html = pageHtml({
+      ...readPageFiles(extensionUri),
+      nonce: randomBytes(16).toString('base64url'),
+      lang: vscode.env.language,
+      title: this.#title(),
+      initialMessages,
+      asTable: workspaceState.get(AS_TABLE_KEY) === true,
+      consoleLayout: readConsoleLayout(workspaceState.get(CONSOLE_LAYOUT_KEY)),
+    });
+  }
+
+  #savePreference(key: string, value: unknown): void {
+    const { workspaceState, log } = this.#options;
+    workspaceState
+      .update(key, value)
+      .then(undefined, (error: unknown) => log.warn(`${key} was not saved: ${errorMessage(error)}`));
+  }
+
+  #pendingMessages(): MessageToPage[] {
+    const { store, now } = this.#options.monitor;
+    const { history, findings, nextStarts } = this.#options.records;
+    const nextStart = nextStarts?.of(this.#topologyId);
+    return this.#feed.nextMessages({
+      topology: store.get(this.#topologyId),
+      listed: store.listed,
+      engine: store.engine,
+      now: now(),
+      programs: this.#programs.current,
+      outages: history.outages(this.#topologyId),
+      notChecked: findings.describeUnchecked(this.#topologyId),
+      conditions: findings.failoverConditionsOf(this.#topologyId),
+      access: this.#access.current,
+      nextStart: nextStart && summarizeNextStart(nextStart),
+      drill: this.#drill.current(),
+      step: stepStatuses.of(this.#topologyId),
+    });
+  }
+
+  #scheduleUpdate(): void {
+    this.#updateTimer ??= setTimeout(() => {
+      this.#updateTimer = undefined;
+      this.#update();
+    }, UPDATE_DELAY_MS);
+  }
+
+  /** @param isUrgent whether the user is waiting for the update, which then bypasses the throttle */
+  #update(isUrgent = Boolean(this.#pendingView ?? this.#selectedNodeId)): void {
+    this.#panel.title = this.#title();
+    // Also while the page is hidden: whoever looks into a missing program's code expects it to be listed afterwards.
+    const topology = this.#options.monitor.store.get(this.#topologyId);
+    if (topology) this.#programs.update(topology);
+    if (!this.#isPageReady || !this.#panel.visible) return;
+    if (topology?.exercise && !this.#watchesSteps) {
+      this.#watchesSteps = true;
+      void this.#runCall({ name: 'step', action: 'watch' });
+    }
+    const examined = this.#options.records.findings.examinedTopology(this.#topologyId);
+    if (examined) this.#access.update(examined);
+    const post = (): PromiseLike<unknown>[] => this.#pendingMessages().map((message) => this.#post(message));
+    if (isUrgent || !topology) post();
+    else this.#throttle.send(post);
+    if (!topology) return;
+    if (this.#pendingView) this.#post({ kind: 'open', ...this.#pendingView });
+    if (this.#selectedNodeId) this.#post({ kind: 'selected', node: this.#selectedNodeId });
+    this.#pendingView = undefined;
+    this.#selectedNodeId = undefined;
+  }
+
+  #onMessage(raw: unknown): void {
+    const message = parseToHost(raw);
+    if (!message) {
+      this.#logRefusal(`panel ${this.#topologyId}: rejected a message that is not part of the protocol`);
+    } else if (message.kind === 'refused') {
+      this.#logRefusal(`panel ${this.#topologyId}: the page refused a message: ${message.why}`);
+    } else if (message.kind === 'ready') {
+      this.#isPageReady = true;
+      this.#throttle.reset();
+      this.#feed.reset();
+      this.#update(true);
+    } else if (message.kind === 'showTable') {
+      this.#savePreference(AS_TABLE_KEY, message.asTable);
+    } else if (message.kind === 'consoleLayout') {
+      this.#savePreference(CONSOLE_LAYOUT_KEY, readConsoleLayout(message));
+    } else {
+      this.#handleCall(message.id, message.call).catch((error: unknown) =>
+        this.#options.log.error(`panel ${this.#topologyId}: ${errorMessage(error)}`),
+      );
+    }
+  }
+
+  /**
+   * Handles a call from the page, however long it takes, and meanwhile keeps telling the page that it is in progress.
+   */
+  async #handleCall(id: number, rawCall: unknown): Promise<void> {
+    const call = (await import('../../protocol-calls')).parsePageCall(rawCall);
+    if (this.#isDisposed) return;
+    if (!call)
+      return this.#logRefusal(`panel ${this.#topologyId}: rejected a call that is not part of the protocol`);
+    this.#hasConsole ||= call.name === 'console';
+    const timer = setInterval(() => this.#post({ kind: 'working', id }), WORKING_INTERVAL_MS);
+    // A reloaded page numbers its calls from 1 again, and must not receive the reply to an earlier call with the same
+    // id.
+    clearInterval(this.#callTimers.get(id));
+    this.#callTimers.set(id, timer);
+    const result = await this.#runCall(call);
+    clearInterval(timer);
+    if (this.#callTimers.get(id) !== timer) return;
+    this.#callTimers.delete(id);
+    this.#post({ kind: 'reply', id, result });
+  }
+
+  /** Runs a page's call and always returns a result, so that the page never waits forever. */
+  async #runCall(call: PageCall): Promise<CallResult> {
+    const { log, runPageCall } = this.#options;
+    try {
+      if (call.name === 'remedy') {
+        await this.#remedies[call.id]?.run();
+        return { ok: true };
+      }
+      const value = await runPageCall(this.#topologyId, call);
+      return value === undefined ? { ok: true } : { ok: true, value };
+    } catch (error) {
+      // The user canceled; there is nothing for the page to report.
+      if (error instanceof Cancelled) return { ok: true };
+      if (error instanceof PageFailure) {
+        const remedies = error.remedies.map((remedy) => ({
+          id: this.#remedies.push(remedy) - 1,
+          title: remedy.title,
+        }));
+        return { ok: false, message: error.message, ...(remedies.length > 0 && { remedies }) };
+      }
+      log.error(
+        `page call: ${error instanceof Error ? (error.stack ?? error.message) : errorMessage(error)}`,
+      );
+      return { ok: false, message: errorMessage(error) };
+    }
+  }
+
+  #post(message: MessageToPage): PromiseLike<unknown> {
+    return this.#panel.webview.postMessage(message).then(undefined, (error: unknown) => {
+      // The panel was closed, or its page is not loaded yet; it asks for everything once it is.
+      this.#options.log.debug(`panel ${this.#topologyId}: message not delivered: ${errorMessage(error)}`);
+    });
+  }
+
+  #title(): string {
+    return this.#options.monitor.store.get(this.#topologyId)?.name ?? (this.#panel.title || t('Topology'));
+  }
+}
+
+/**
+ * Minimum interval between two log entries, ms; refusals in between are only counted, so that a broken page cannot
+ * flood the log.
+ */
+const MIN_LOG_INTERVAL_MS = 10_000;
+
+const MAX_LOGGED_LENGTH = 200;
+
+/** Logs messages refused by the page or by the extension. None should be. */
+function createRefusalLogger(log: Log, now: () => number): (description: string) => void {
+  let lastLoggedAt = Number.NEGATIVE_INFINITY;
+  let suppressedCount = 0;
+  return (description) => {
+    const at = now();
+    if (at - lastLoggedAt < MIN_LOG_INTERVAL_MS) {
+      suppressedCount++;
+      return;
+    }
+    const suffix =
+      suppressedCount === 0 ? '' : ` (and ${suppressedCount} more since the last that was written)`;
+    // It may quote the page, so it is shortened and kept on one line.
+    log.warn(description.replace(/\p{Cc}+/gu, ' ').slice(0, MAX_LOGGED_LENGTH) + suffix);
+    lastLoggedAt = at;
+    suppressedCount = 0;
+  };
+}
+
+let cachedPageFiles: { readonly script: string; readonly style: string } | undefined;
+
+/** The page's script and style sheet; read once. */
+function readPageFiles(extensionUri: vscode.Uri) {
+  const readDistFile = (name: string) =>
+    readFileSync(vscode.Uri.joinPath(extensionUri, 'dist', name).fsPath, 'utf8');
+  cachedPageFiles ??= { script: readDistFile('page.js'), style: readDistFile('page.css') };
+  return cachedPageFiles;
+}

@@ -1,0 +1,110 @@
+import type { Memento } from 'vscode';
+import { MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from '../../core/activity/timeline';
+import type { ActivityLogs } from '../../core/activity/timelines';
+import type { ActivityEntry } from '../../core/model/activity-entry';
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import type { Store } from '../../core/monitor/store';
+import { isActivityEntry, toSharedEntry } from '../../core/stored/activity';
+import { parseRecords, serializeRecords } from '../../core/stored/records';
+
+/** How long changes are collected before they are written, ms. */
+const WRITE_DELAY_MS = 1000;
+
+/**
+ * How long drill reports are kept if their topology is not on the listed engine, ms. It may be on another one, which is
+ * not shown or cannot be reached now.
+ */
+const MAX_DRILL_AGE_MS = 30 * MAX_ENTRY_AGE_MS;
+
+const KEY_PREFIX = 'timeline:';
+
+type StoredActivityLogs = Pick<ActivityLogs, 'latest' | 'merge' | 'onChange'>;
+
+/**
+ * Keeps the activity of discovered topologies across reloads, in the workspace's storage. That of other topologies is
+ * on their engine (see `core/activity`), but any of it that is found here is read too. A topology's activity is read
+ * when the engine first lists the topology. That of topologies which the engine does not list is deleted a day after
+ * the last entry, or a month after the last drill.
+ */
+export class ActivityStorage {
+  readonly #restoredIds = new Set<string>();
+  readonly #changedIds = new Set<string>();
+  readonly #unsubscribe: readonly (() => void)[];
+  #hasDeletedExpired = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly memento: Memento,
+    private readonly activityLogs: StoredActivityLogs,
+    private readonly store: Store,
+    private readonly log: Log,
+  ) {
+    this.#unsubscribe = [
+      store.subscribe((change) => {
+        if (change.kind === 'list') this.#onTopologiesListed();
+      }),
+      activityLogs.onChange((id) => this.#scheduleWrite(id)),
+    ];
+  }
+
+  dispose(): void {
+    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    // The engine may only have been hidden and can be shown again.
+    void this.flush();
+  }
+
+  #onTopologiesListed(): void {
+    for (const { id } of this.store.topologies) {
+      if (this.#restoredIds.has(id)) continue;
+      this.#restoredIds.add(id);
+      this.activityLogs.merge(id, this.#read(id).map(toSharedEntry));
+    }
+    if (!this.#hasDeletedExpired && this.store.listed && this.store.engine.kind === 'ready')
+      this.#deleteExpired();
+  }
+
+  #read(id: string): ActivityEntry[] {
+    const stored = parseRecords(JSON.stringify(this.memento.get(KEY_PREFIX + id) ?? [])) ?? [];
+    const entries = stored.filter(isActivityEntry);
+    if (entries.length < stored.length)
+      this.log.warn(`timeline of ${id}: ${stored.length - entries.length} stored entries are malformed`);
+    return entries;
+  }
+
+  #deleteExpired(): void {
+    this.#hasDeletedExpired = true;
+    for (const key of this.memento.keys()) {
+      const id = key.slice(KEY_PREFIX.length);
+      if (!key.startsWith(KEY_PREFIX) || this.store.get(id)) continue;
+      const isKept = ({ at, drill }: ActivityEntry) =>
+        Date.now() - at <= (drill ? MAX_DRILL_AGE_MS : MAX_ENTRY_AGE_MS);
+      if (!this.#read(id).some(isKept)) void this.#write(id, undefined);
+    }
+  }
+
+  #scheduleWrite(id: string): void {
+    if (this.store.get(id)?.origin === 'created') return;
+    this.#changedIds.add(id);
+    this.#timer ??= setTimeout(() => void this.flush(), WRITE_DELAY_MS);
+  }
+
+  /** Writes pending changes immediately. */
+  async flush(): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    const changedIds = [...this.#changedIds];
+    this.#changedIds.clear();
+    await Promise.all(
+      changedIds.map((id) => this.#write(id, this.activityLogs.latest(id, MAX_ACTIVITY_ENTRIES))),
+    );
+  }
+
+  async #write(id: string, entries: readonly ActivityEntry[] | undefined): Promise<void> {
+    try {
+      await this.memento.update(KEY_PREFIX + id, entries && JSON.parse(serializeRecords(entries)));
+    } catch (error) {
+      this.log.warn(`timeline of ${id} could not be kept: ${errorMessage(error)}`);
+    }
+  }
+}

@@ -1,0 +1,139 @@
+import { expect, test } from 'vitest';
+import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
+import type { ActivityEvent } from '../../../../src/core/activity/timeline-event';
+import { render, text } from '../../../../src/core/model/text';
+import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
+import { mergeEntries } from '../../../../src/core/stored/kept-entry';
+
+/** What the engine tells every window, a little later here and there. */
+const stopped = (node: string, at = 1000): ActivityEvent => ({
+  at,
+  kind: 'engine',
+  severity: 'warning',
+  what: text('{0} stopped', node),
+  nodes: [`t/${node}`],
+  about: `container t/${node}`,
+  state: 'stopped',
+  happening: 'end',
+});
+
+const operation = (what: string, change: Partial<ActivityEvent> = {}): ActivityEvent => ({
+  at: 900,
+  kind: 'operation',
+  severity: 'info',
+  what: text('{0}', what),
+  nodes: ['t/a'],
+  about: 'operation 1',
+  state: 'told',
+  ...change,
+});
+
+/** The timelines of two windows. */
+const two = (): [ActivityLog, ActivityLog] => [new ActivityLog('.x'), new ActivityLog('.y')];
+const said = (timeline: ActivityLog) => timeline.latest(50).map((entry) => render(entry.what));
+
+test('what both windows have observed is there once, as each has it', () => {
+  const [one, other] = two();
+  one.add(stopped('a'));
+  other.add(stopped('a', 3000));
+  const own = other.latest(1);
+  expect(other.merge(one.sharedEntries())).toBe(false);
+  expect(other.latest(50)).toEqual(own);
+  one.add(stopped('a', 60_000));
+  expect(other.merge(one.sharedEntries())).toBe(true);
+  expect(said(other)).toEqual(['a stopped', 'a stopped']);
+});
+
+test('what was a step of another window’s operation is there only as that, and pages are told', () => {
+  const [one, other] = two();
+  const begun = operation('Stopping', { state: IN_PROGRESS_STATE, stepActions: ['end'] });
+  one.add(begun);
+  one.add(stopped('a'));
+  other.add(stopped('a'));
+  expect(one.sharedEntries(), 'it has not ended').toEqual([]);
+  one.add({ ...begun, at: 1200, what: text('Stopped'), state: 'told', replacesStates: [IN_PROGRESS_STATE] });
+  const [own] = other.latest(1);
+  const { revision } = other;
+  other.merge(one.sharedEntries());
+  expect(other.latest(50)).toEqual(one.latest(50));
+  expect(other.changesSince(revision)).toEqual({ changed: one.latest(1), removed: [own?.id] });
+  // The state of the container is still known.
+  expect(other.lastContainerEvent('container t/a')?.state).toBe('stopped');
+});
+
+test('a failover goes on in its own window; another one takes over the latest version', () => {
+  const [one, other] = two();
+  const part = { shard: 0, role: 'begin', old: 't/a' } as const;
+  one.add({ ...stopped('a'), kind: 'sentinel', part });
+  const early = one.sharedEntries();
+  other.merge(early);
+  one.add({
+    ...stopped('b', 2000),
+    kind: 'sentinel',
+    part: { shard: 0, role: 'promotion', node: 't/b', old: 't/a' },
+  });
+  const late = one.sharedEntries();
+  other.merge(late);
+  expect(said(other)).toEqual(['a → b: failed over within 1.0 s']);
+  expect(other.merge(early)).toBe(false);
+  expect(mergeEntries(early, late)).toEqual(late);
+  expect(mergeEntries(late, early)).toEqual(late);
+});
+
+test('a failover that a window sees only after the command line has shared it is there once', () => {
+  const [commandLine, editor] = two();
+  const promoted = (node: string, old: string, at: number): ActivityEvent => ({
+    at,
+    kind: 'role',
+    severity: 'info',
+    what: text('{0} is master', node),
+    nodes: [`t/${node}`],
+    about: `role t/${node}`,
+    state: 'master',
+    part: { shard: 0, role: 'promotion', node: `t/${node}`, old: `t/${old}` },
+  });
+  commandLine.add(
+    operation('Failing over', { part: { shard: 0, role: 'begin', old: 't/a', isPlanned: true } }),
+  );
+  commandLine.add(promoted('b', 'a', 1000));
+  commandLine.add(operation('b is now master', { at: 1100, part: { shard: 0, role: 'result' } }));
+  editor.merge(commandLine.sharedEntries());
+  editor.add(promoted('b', 'a', 1500));
+  expect(said(editor)).toEqual(['b is now master']);
+  // Someone else fails over and back at once.
+  editor.add(promoted('a', 'b', 3000));
+  editor.add(promoted('b', 'a', 5000));
+  expect(said(editor)).toEqual(['b is now master', 'b → a: failed over', 'a → b: failed over']);
+});
+
+test('two operations are two entries, even if they say the same; so are entries of earlier versions', () => {
+  const [one, other] = two();
+  one.add(operation('Done'));
+  other.add(operation('Done'));
+  other.merge(one.sharedEntries());
+  expect(said(other)).toEqual(['Done', 'Done']);
+  const [entry] = one.latest(1);
+  if (!entry) throw new Error('no entry');
+  other.merge([toSharedEntry({ ...entry, id: 'old', at: 1 })]);
+  expect(other.latest(50)[0]?.id).toBe('old');
+  expect(other.latest(50).length).toBe(3);
+});
+
+test('an entry survives storage; anything else is refused', () => {
+  const timeline = new ActivityLog();
+  timeline.add(stopped('a'));
+  const [good] = JSON.parse(JSON.stringify(timeline.sharedEntries()));
+  expect(good).toEqual(timeline.sharedEntries()[0]);
+  expect(isSharedEntry(good)).toBe(true);
+  for (const bad of [
+    null,
+    'x',
+    { ...good, entry: {} },
+    { ...good, revision: '1' },
+    { ...good, observed: [['a']] },
+    { ...good, observed: 'x' },
+    { ...good, unique: undefined },
+  ])
+    expect(isSharedEntry(bad), JSON.stringify(bad)).toBe(false);
+});

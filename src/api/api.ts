@@ -1,5 +1,5 @@
 import type { Application } from '../core/application';
-import type { apiCalls } from './acts';
+import type { apiCalls } from './api-calls';
 import type { TopologyLabApi } from './types';
 
 /** The API for other extensions. Its code is loaded on first use, to keep the activation short. */

@@ -8,7 +8,7 @@ import { describeStepsAfterEdit } from './built-files';
 import type { ServiceChange } from './change';
 import { describeChange } from './describe-change';
 import { expandChange, type PatchDraft } from './edit/apply-changes';
-import { maskedDiff } from './edit/shown-diff';
+import { maskedDiff } from './edit/masked-diff';
 import type { ComposeProblem } from './problem';
 import type { ComposeMachine } from './read/model';
 import { type ComposeSetup, findMember } from './setup';

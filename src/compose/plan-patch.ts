@@ -7,9 +7,9 @@ import { findUnappliedEdit, type UnappliedEdit } from './changed-since';
 import { isFindingOfKind, type LiveState, problemKey } from './checks/check-context';
 import { checkStart, type StartCheck } from './checks/check-start';
 import { findMisreadSettings } from './checks/misread';
-import { canBePatched, fixProblems } from './cure';
 import { buildPatch, describeChanges, describeManualFix, visibleSpanOf } from './describe-problems';
 import { mergeByService } from './describe-start';
+import { canBePatched, fixProblems } from './fix-problems';
 import { createPasswordMask, maskTextArgs } from './passwords';
 import type { ComposeProblem } from './problem';
 import {

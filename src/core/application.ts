@@ -1,5 +1,5 @@
+import type { ActivityLogs } from './activity/activity-logs';
 import type { MigrationRegistry } from './activity/running-migrations';
-import type { ActivityLogs } from './activity/timelines';
 import type { Log } from './model/log';
 import type { NextStart } from './model/observed/next-start';
 import type { OperationContext } from './model/operation-context';

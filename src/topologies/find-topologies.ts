@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../core/model/snapshot';
 import { type Text, text } from '../core/model/text';
 import type { TopologyLocation } from '../core/sessions/engine-sessions';
 import { relistAllEngines, topologyNamed } from '../core/sessions/lookup';
-import { checkLeftoverChanges } from './temporary-changes/check-left-changes';
+import { checkLeftoverChanges } from './temporary-changes/check-leftover-changes';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */
 export async function listTopologies({ sessions }: Application): Promise<readonly TopologyLocation[]> {

@@ -3,5 +3,5 @@
 
 export { importIntoTopology } from './backup/backup';
 export { findImportData, imageForSources } from './backup/data-sources';
-export { undoLeftoverChanges } from './temporary-changes/undo-left-changes';
+export { undoLeftoverChanges } from './temporary-changes/undo-leftover-changes';
 export { loadTopologyFile } from './topology-file/load-topology-file';

@@ -1,4 +1,4 @@
-import type { ActivityLogs, OperationStart } from '../core/activity/timelines';
+import type { ActivityLogs, OperationStart } from '../core/activity/activity-logs';
 import type { Application } from '../core/application';
 import { removeUnstartedHelpersOfVolume } from '../core/docker/containers/helper-container';
 import { listBackupVolumes, removeVolume } from '../core/docker/volumes/volumes';
@@ -17,10 +17,10 @@ import { TopologyBusy } from '../core/sessions/topology-locks';
 import { LABEL } from '../core/stored/labels';
 import { cancelableDelay } from '../core/wait';
 import { refreshTimeSeries } from './nodes/refresh-time-series';
-import { secureSentinels } from './servers/close-sentinels';
+import { secureSentinels } from './servers/secure-sentinels';
 import { makeTopologyPermanent } from './temporary/keep-topology';
 import { withUncountedReads } from './temporary/read-unused-topology';
-import { undoLeftoverChanges } from './temporary-changes/undo-left-changes';
+import { undoLeftoverChanges } from './temporary-changes/undo-leftover-changes';
 
 interface OperationOutcome {
   readonly severity: ActivitySeverity;

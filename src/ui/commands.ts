@@ -4,6 +4,7 @@ import { fixFilesCommand } from './compose/fix-files';
 import { checkComposeCommand, fixComposeCommand } from './compose/lint';
 import { applyPreviewedPatch } from './compose/patch-preview';
 import type { CommandHandler } from './core/command-context';
+import { COMMAND_GROUPS, groupCommand } from './core/command-groups';
 import {
   chooseContext,
   hideEngine,
@@ -11,7 +12,6 @@ import {
   showAnotherEngine,
   startBuiltInEngineCommand,
 } from './core/engines';
-import { COMMAND_GROUPS, groupCommand } from './core/groups';
 import { setRegistryPrefix } from './core/registry-prefix';
 import { addServers, removeServers } from './diagnosis/addresses';
 import { belongsToCommand } from './diagnosis/belongs-to';

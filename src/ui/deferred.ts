@@ -1,7 +1,7 @@
 // The modules that activation does not need. One import() for all of them keeps the bundler from splitting them into
 // many small files.
 
-export { apiCalls } from '../api/acts';
+export { apiCalls } from '../api/api-calls';
 export { TOOLS } from '../api/tools';
 export { nextStartOf } from '../compose/projects/next-start';
 export { EXERCISE_FORMAT } from '../learn/exercises/file/exercise-file';

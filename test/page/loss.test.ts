@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { ActivityLog } from '../../src/core/activity/activity-log';
 import { lossEntry } from '../../src/core/activity/loss-entry';
-import { ActivityLog } from '../../src/core/activity/timeline';
 import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import type { DataLoss } from '../../src/core/model/losses/data-loss';
 import { toSharedEntry } from '../../src/core/stored/activity';

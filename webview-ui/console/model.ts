@@ -11,10 +11,10 @@ import { hasPromptOrProgram } from '../../src/learn/paste/line-patterns';
 import type { CallResult, ConsoleCall } from '../../src/protocol';
 import { t } from '../l10n';
 import { memo } from '../rendering/memo';
-import type { PersistedConsole } from './kept';
 import { isPathOutdated } from './outdated-path';
+import { PasteController } from './paste-controller';
 import type { PastedTextContext } from './pasted-text';
-import { PasteController } from './pasting';
+import type { PersistedConsole } from './persisted-console';
 import { type LineOutcome, NodeQueues, type QueuedLine } from './queues';
 
 /** How long the diagram shows the path of a key, which says nothing about the present. ms */

@@ -6,7 +6,7 @@ import {
   INITIAL_PASTE_PROGRESS,
   type PasteContext,
   type PasteProgress,
-} from '../../src/learn/paste/paste-setting';
+} from '../../src/learn/paste/paste-context';
 import { mayBeNoCommand } from '../../src/learn/paste/pasted-command';
 import { type PastePause, pauseId } from '../../src/learn/paste/pauses';
 import { type PastePlan, type PlannedCommand, planPaste } from '../../src/learn/paste/plan-paste';

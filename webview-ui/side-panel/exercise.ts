@@ -15,7 +15,7 @@ import { heading, iconButton, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 import { planStepContent, stepResult } from './plan-step';
 import { exerciseActionButton, isTopologyBusy, stepHelp } from './step-help';
-import { localizePlanText, planParagraph } from './step-words';
+import { localizePlanText, planParagraph } from './step-text';
 import { findingNotices, wiringStep } from './wiring-step';
 
 /** How many steps were done when the panel was last drawn, and the steps whose results are open. */

@@ -1,8 +1,8 @@
 import type { RingBuffer, SeriesPoint } from '../../src/core/monitor/history/ring-buffer';
 import { t } from '../l10n';
+import { drawWhenVisible } from '../rendering/draw-when-visible';
 import { el, type VNode } from '../rendering/elements';
 import { widthOf } from '../rendering/measure';
-import { drawWhenVisible } from '../rendering/seen';
 import { readPalette, themeRevision } from '../slots/tints';
 
 /** Time span of a curve, ms. */

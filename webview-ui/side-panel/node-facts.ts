@@ -9,8 +9,8 @@ import { formatNumber, formatTimeOfDay, localizeAll, t } from '../l10n';
 import { roleLabel, stateLabel } from '../node-table';
 import type { PageScene } from '../state/scene';
 import { serverVersion } from '../versions';
-import { describeFormerId, shortReplicationId } from './history-words';
 import { masterFigures, replicaFigures } from './replication-figures';
+import { describeFormerId, shortReplicationId } from './replication-ids';
 import { type NodeFact, sentinelFacts } from './sentinel-views';
 
 type DataNodeAnswer = Extract<NodeAnswer, { kind: 'data' }>;

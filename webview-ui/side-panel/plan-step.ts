@@ -8,7 +8,7 @@ import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 import { withUnbreakableNames } from '../widgets/whole-names';
 import { isTopologyBusy } from './step-help';
-import { actionItem, localizePlanText, planParagraph } from './step-words';
+import { actionItem, localizePlanText, planParagraph } from './step-text';
 
 type StepQuestion = NonNullable<ExerciseStep['question']>;
 

@@ -12,7 +12,7 @@ import type { PageScene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
-import { actionItem, planParagraph } from './step-words';
+import { actionItem, planParagraph } from './step-text';
 
 /** The hints and commands that the learner has asked for. Each step begins without them. */
 const revealed = new Set<string>();

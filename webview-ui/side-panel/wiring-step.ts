@@ -10,7 +10,7 @@ import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { PageScene } from '../state/scene';
 import { withUnbreakableNames } from '../widgets/whole-names';
-import { planParagraph } from './step-words';
+import { planParagraph } from './step-text';
 
 /** An open step whose checks are code. */
 export function wiringStep(

@@ -1,10 +1,10 @@
 import { intersectSlots, SLOT_COUNT, type SlotRange, subtractSlots } from '../../src/core/model/slot-ranges';
 import { widthOf } from '../rendering/measure';
+import { runLabel } from './labels';
 import type { SlotRun } from './owners';
 import { type Palette, readPalette, themeRevision } from './tints';
 import { ribbonView } from './view';
 import type { SlotWindow } from './window';
-import { runLabel } from './words';
 
 /** px */
 export const RIBBON_HEIGHT = 26;

@@ -5,16 +5,16 @@ import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { widthOf } from '../rendering/measure';
 import type { PageScene } from '../state/scene';
+import { announceSlot } from './announcement';
 import { onRibbonDrag, onRibbonPress, onRibbonRelease, slotUnder } from './drag';
 import { drawRibbon } from './draw-ribbon';
 import { paintBars } from './heat/bars';
 import type { HeatView } from './heat/heat';
 import { formatMetricValue, heatScaleOf } from './heat/metric';
+import { describeSlotOwner, findRunAt, slotLabel } from './labels';
 import type { SlotRun } from './owners';
-import { announceSlot } from './spoken';
-import { onRibbonKey, onRibbonWheel } from './steer';
+import { onRibbonKey, onRibbonWheel } from './ribbon-input';
 import { ribbonView } from './view';
-import { describeSlotOwner, findRunAt, slotLabel } from './words';
 
 /**
  * The ribbon of all slots: owners by position and name, unusual states hatched. For the keyboard and screen readers it

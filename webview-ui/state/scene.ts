@@ -46,9 +46,9 @@ import { consoleNodeOf } from '../console/follow';
 import type { ConsoleModel } from '../console/model';
 import { type ActivityEntries, withoutCauses } from './events';
 import type { NodeHistory } from './history';
+import type { RunningActions } from './running-actions';
 import type { PageState } from './state';
 import { ACTIVITY_VIEW, type SidePanelView, type ViewState } from './view-state';
-import type { RunningActions } from './work';
 
 /**
  * Everything the parts of the page need to draw themselves: the snapshot and what is derived from it, computed once per

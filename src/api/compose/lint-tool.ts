@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from 'node:path';
+import { lintToJson } from '../../compose/lint/lint-json';
 import { planFixes } from '../../compose/lint/lint-run';
-import { lintToJson } from '../../compose/lint/plain-lint';
 import { describeUnknownRule } from '../../compose/lint/unknown-rule';
 import { needsBackup } from '../../compose/projects/keep-data';
 import { isLintRule } from '../../compose/rules';

@@ -1,5 +1,5 @@
 import { needsBackup } from '../../compose/projects/keep-data';
-import { nextStartMarkdown } from '../../compose/projects/plain-next-start';
+import { nextStartMarkdown } from '../../compose/projects/next-start-json';
 import type { Application } from '../../core/application';
 import { MASK } from '../../core/model/mask';
 import type { NextStart } from '../../core/model/observed/next-start';

@@ -1,4 +1,4 @@
-import { nodeNameFromId } from '../../core/activity/timeline-event';
+import { nodeNameFromId } from '../../core/activity/activity-event';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import { backupNameOf, isCertainLoss } from '../../core/model/losses/data-loss';
 import { render, type Translate } from '../../core/model/text';

@@ -1,4 +1,4 @@
-import { nextStartToJson } from '../../compose/projects/plain-next-start';
+import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { ownSlots } from '../../core/model/cluster-facts';
 import { type ObservedPartition, observedPartitionOf } from '../../core/model/health/sides';
 import { topologyHealth } from '../../core/model/health/topology-health';

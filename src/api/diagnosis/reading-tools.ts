@@ -3,7 +3,7 @@ import { describeShape } from '../../core/model/health/describe';
 import { repairableFindings } from '../../core/model/rules/rule';
 import { render, type Translate, text } from '../../core/model/text';
 import { diagnoseForClients, diagnoseTopology } from '../../diagnosis/findings/diagnose';
-import { diagnoseAllTopologies } from '../../diagnosis/findings/survey';
+import { diagnoseAllTopologies } from '../../diagnosis/findings/diagnose-all';
 import { buildDiagnosisReport } from '../../diagnosis/reports/diagnostics-report';
 import { type PodQuery, PodTopologies } from '../../diagnosis/watch/watch-pods';
 import { interruptedDrillRemarks, readTopology } from '../../topologies/find-topologies';

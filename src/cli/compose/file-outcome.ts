@@ -1,5 +1,5 @@
 import { projectEngineOf, writeAfterBackups } from '../../compose/projects/keep-data';
-import { nextStartToJson } from '../../compose/projects/plain-next-start';
+import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { assertFilesUnchanged, writePatch } from '../../compose/projects/write-patch';
 import { Cancelled, Failure, formatFailure } from '../../core/model/failure';
 import type { ComposePatch, NextStart } from '../../core/model/observed/next-start';

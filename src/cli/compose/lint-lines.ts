@@ -1,5 +1,4 @@
 import { relative, resolve, sep } from 'node:path';
-import type { LintRunScope } from '../../compose/lint/lint-run';
 import {
   type FixJson,
   type LintJson,
@@ -7,7 +6,8 @@ import {
   type ProjectJson,
   problemJsonKey,
   type UnreadableFileJson,
-} from '../../compose/lint/plain-lint';
+} from '../../compose/lint/lint-json';
+import type { LintRunScope } from '../../compose/lint/lint-run';
 import { MASK } from '../../core/model/mask';
 import { quoteShellArg } from '../../core/model/quoting';
 import { STATUS_SYMBOLS } from '../core/output';

@@ -10,7 +10,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { readOnlyFailure } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
 import { unlockTopology } from '../../diagnosis/discovery/enter-password';
-import { groupExplicitly, regroupStoppedTopology } from '../../diagnosis/discovery/name-members';
+import { groupExplicitly, regroupStoppedTopology } from '../../diagnosis/discovery/explicit-groups';
 import {
   interruptedDrillRemarks,
   NodeInsteadOfTopology,

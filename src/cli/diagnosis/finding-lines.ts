@@ -3,7 +3,7 @@ import type { Finding } from '../../core/model/rules/rule';
 import { describeFindingGroup, groupWithSymptoms } from '../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { findingName } from '../../diagnosis/repair-plans/finding-name';
-import { findingsToRepair } from '../../diagnosis/repair-plans/rounds';
+import { findingsToRepair } from '../../diagnosis/repair-plans/repair-rounds';
 import { topologyArgs } from '../core/advice';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { sentenceLines, wrapText } from '../core/wrap-lines';

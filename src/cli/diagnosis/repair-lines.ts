@@ -7,7 +7,7 @@ import {
   patchedFileNames,
   UNCHECKED_WITHOUT_COMPOSE,
 } from '../../compose/describe-start';
-import { isFixedByPatch } from '../../compose/left-to-patch';
+import { isFixedByPatch } from '../../compose/fixed-by-patch';
 import { conditionLeftByRepair } from '../../core/model/conditions';
 import { isUnsavedRemark } from '../../core/model/config/saving';
 import { formatFailure } from '../../core/model/failure';
@@ -26,7 +26,7 @@ import {
   type RepairRequest,
 } from '../../diagnosis/repair/preview-repairs';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
-import { mergeMessagesByNodes } from '../../diagnosis/repair-plans/joined-by-nodes';
+import { mergeMessagesByNodes } from '../../diagnosis/repair-plans/merge-by-nodes';
 import { stepLines } from '../../topologies/failover/failover-plan';
 import { hasSucceeded, type RepairFileOutcome } from '../compose/file-outcome';
 import { patchLines, startWarningLines } from '../compose/next-start-lines';

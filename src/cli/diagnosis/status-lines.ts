@@ -28,7 +28,7 @@ import {
   findLocationToWarnAbout,
 } from '../../diagnosis/client-access/client-access';
 import type { Diagnosis } from '../../diagnosis/findings/diagnose';
-import { findingsToRepair } from '../../diagnosis/repair-plans/rounds';
+import { findingsToRepair } from '../../diagnosis/repair-plans/repair-rounds';
 import { describeNextStart, startWarningLines } from '../compose/next-start-lines';
 import { nextCommandLines, topologyArgs } from '../core/advice';
 import { PASSWORD_SOURCES } from '../core/arguments/password';

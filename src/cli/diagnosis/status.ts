@@ -8,7 +8,7 @@ import {
   plainTopology,
 } from '../../api/core/plain-topology';
 import { nextStartOf } from '../../compose/projects/next-start';
-import { nextStartToJson } from '../../compose/projects/plain-next-start';
+import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { CLIENT_ORIGINS, type ClientOrigin } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { diagnoseForClients } from '../../diagnosis/findings/diagnose';

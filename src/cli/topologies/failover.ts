@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { plainFailover } from '../../api/core/plain-topology';
 import { nextStartAfterOperation } from '../../compose/projects/next-start';
-import { nextStartToJson } from '../../compose/projects/plain-next-start';
+import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -4,7 +4,7 @@ import { describeShape } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { diagnoseAllTopologies } from '../../diagnosis/findings/survey';
+import { diagnoseAllTopologies } from '../../diagnosis/findings/diagnose-all';
 import { unfinishedDiscoveryWarning } from '../../topologies/find-topologies';
 import { temporaryLabel } from '../../topologies/runs/temporary';
 import { translateForCli } from '../core/advice';

@@ -37,7 +37,7 @@ import { networkOwner } from './reach';
 import { type NextStartRoles, predictRoles, roleProblems } from './roles';
 import { settingProblems } from './settings';
 import { sharedDataFileProblems } from './shared-files';
-import { startCommandProblems } from './start-faults';
+import { startCommandProblems } from './start-problems';
 import { undefinedReferenceProblems } from './undefined-references';
 import { withoutGuessedProblems } from './unset-variables';
 

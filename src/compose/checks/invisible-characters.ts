@@ -18,11 +18,11 @@ import type { ComposeProblem } from '../problem';
 import { strayCharsInEnvFile } from '../read/env-file';
 import { hasInvisibleChar, nameOfInvisible, type StrayChar } from '../read/invisible';
 import { applyTextEdits, type TextEdit } from '../read/text-edit';
-import { strayCharsInYamlLayout } from '../read/yaml-slips';
+import { strayCharsInYamlLayout } from '../read/yaml-stray-chars';
 import { type YamlNode, yamlEntriesOf, yamlItemsOf, yamlNodeAt } from '../read/yaml-tree';
 import type { ComposeMember, ComposeSetup } from '../setup';
 import { type CheckContext, EXIT_FINDINGS, isAnswering } from './check-context';
-import { strayCharsInCommand } from './command-slips';
+import { strayCharsInCommand } from './command-stray-chars';
 
 /** The keys of a service in which only names, addresses and numbers stand. */
 const NAME_KEYS = [

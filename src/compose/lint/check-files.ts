@@ -7,7 +7,7 @@ import { checkStart, type StartCheck } from '../checks/check-start';
 import { nodeAddressWords, parseNodeAddress } from '../checks/create-command';
 import { isSetupHelper } from '../checks/groups';
 import { withdrawnImageProblem } from '../checks/withdrawn-images';
-import { canBePatched } from '../cure';
+import { canBePatched } from '../fix-problems';
 import { isProblemIgnored } from '../ignored';
 import { seemsToRunRedis } from '../is-redis';
 import type { ComposeProblem } from '../problem';

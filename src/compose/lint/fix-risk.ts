@@ -10,7 +10,7 @@ import { type Text, text } from '../../core/model/text';
 import type { TopologyGroup } from '../checks/check-context';
 import { clusterReplicasOption, isClusterCreator, isInScript } from '../checks/create-command';
 import { isClusterNode } from '../checks/groups';
-import { canBePatched } from '../cure';
+import { canBePatched } from '../fix-problems';
 import type { ComposeProblem } from '../problem';
 import { LINT_RULE_INFO, type LintRule, RUN_AS_ROOT_RISK, SENTINEL_FAILOVER_RISK } from '../rules';
 import { dataFolder, keepsFile } from '../saved-data';

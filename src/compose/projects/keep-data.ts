@@ -11,7 +11,7 @@ import type { Login } from '../../core/model/secrets';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { MAX_TIMER_DELAY_MS } from '../../core/wait';
-import { type DataLocation, findDataLocations } from './data-places';
+import { type DataLocation, findDataLocations } from './data-locations';
 
 /** The engine on which a project would have run. */
 export interface ProjectEngine {

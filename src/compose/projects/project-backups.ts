@@ -28,7 +28,7 @@ import { safetyBackupName, totalKeys } from '../../topologies/backup/backup-layo
 import { IDLE_SCRIPT } from '../../topologies/backup/backup-volume';
 import { backUpNode, createBackup, discardBackup } from '../../topologies/backup/create-backup';
 import { type DataMasters, findKeyHolders } from '../../topologies/backup/data-masters';
-import { hasData } from '../../topologies/compare-data/beside-keys';
+import { hasData } from '../../topologies/compare-data/non-key-data';
 import { findDataFiles, findSnapshot } from '../../topologies/newest-copy/data-files';
 import { startServerWithFiles } from '../../topologies/newest-copy/load-files';
 import { type ConnectedServer, queryInfo } from '../../topologies/nodes/keyspace';
@@ -36,7 +36,7 @@ import type { NodeInTopology as ListedServer } from '../../topologies/nodes/node
 import { failWith, isExpectedError, wrapServerError } from '../../topologies/nodes/server-errors';
 import { runOperation } from '../../topologies/run-operation';
 import { WriteBlocks } from '../../topologies/write-pause/write-blocks';
-import type { ContainerDataLocation, DataLocation, MountDataLocation } from './data-places';
+import type { ContainerDataLocation, DataLocation, MountDataLocation } from './data-locations';
 import { type RunningServer, selectServersToStop, stopServers } from './stop-servers';
 
 /** The newest files of a data folder, which may have data. */

@@ -11,7 +11,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, runIdOf } from '../../core/model/topology';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
-import { readNetworkAddressesEntry } from '../../diagnosis/repair/present-network';
+import { readNetworkAddressesEntry } from '../../diagnosis/repair/network-addresses-entry';
 import { readRepairLines } from '../../diagnosis/repair/repair-record';
 import { describePendingBuilds } from '../built-files';
 import type { LiveState, ServerRunFacts } from '../checks/check-context';
@@ -31,11 +31,11 @@ import {
   readComposeSetup,
 } from '../setup';
 import { findComposeObjection } from './check-patch';
+import { planStepsAfterPatch, type RunningProject } from './commands-after-patch';
 import { ComposeCli, explicitProfilesOf } from './compose-config';
 import { hostInterfacesOf } from './host-interfaces';
 import type { EngineProjects, LabeledContainer } from './project-containers';
 import { ProjectFiles } from './project-files';
-import { planStepsAfterPatch, type RunningProject } from './take-effect';
 
 /**
  * @param mayReadAgain whether to begin anew if a file is saved meanwhile

@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { identifyingContainersOf } from '../../diagnosis/discovery/name-members';
+import { identifyingContainersOf } from '../../diagnosis/discovery/explicit-groups';
 import { stateWithoutServers } from '../checks/check-context';
 import { findTopologyGroups } from '../checks/groups';
 import { readComposeSetup } from '../setup';

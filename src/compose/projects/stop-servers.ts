@@ -12,7 +12,7 @@ import type { NodeInTopology } from '../../topologies/nodes/node-handle';
 import type { Work } from '../../topologies/nodes/task';
 import { settleAll } from '../../topologies/nodes/wait';
 import type { WriteBlocks } from '../../topologies/write-pause/write-blocks';
-import type { ContainerDataLocation } from './data-places';
+import type { ContainerDataLocation } from './data-locations';
 
 export interface RunningServer extends NodeInTopology {
   readonly location: ContainerDataLocation;

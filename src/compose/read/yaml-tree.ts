@@ -33,7 +33,7 @@ import {
   VALUE_OVERHEAD,
 } from './limits';
 import { applyTextEdits, lineEnd, lineStart } from './text-edit';
-import { createOffsetMapper, strayCharsInYamlLayout } from './yaml-slips';
+import { createOffsetMapper, strayCharsInYamlLayout } from './yaml-stray-chars';
 
 interface YamlNodeBase {
   readonly span: SourceSpan;

@@ -4,6 +4,7 @@ import { isBeingWired } from '../model/exercise-steps';
 import { mergeSlotRanges, type SlotRange, subtractSlots } from '../model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot, UnreachableAnswer } from '../model/snapshot';
 import { storedEventText } from '../stored/event-texts';
+import type { ActivityEvent } from './activity-event';
 import { electionEvents, vacancyEvents } from './cluster-elections';
 import {
   clusterViewEvents,
@@ -14,7 +15,6 @@ import {
   stateAfter,
 } from './node-changes';
 import { INITIAL_NODE_STATE, type NodeObservation, type NodeState, type NodeStateChange } from './node-state';
-import type { ActivityEvent } from './timeline-event';
 
 /** After a longer gap between two answers, it is unknown when changes in between happened. */
 const POLL_GAP_TOLERANCE_MS = 10_000;

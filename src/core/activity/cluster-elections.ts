@@ -6,6 +6,12 @@ import type { ClusterView } from '../model/snapshot';
 import type { Text } from '../model/text';
 import { findNodeAt, masterOf } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
+import {
+  type ActivityEvent,
+  type ExplainSources,
+  nodeNameFromId,
+  POLL_ROUND_TOLERANCE_MS,
+} from './activity-event';
 import type {
   MasterVacancy,
   NodeObservation,
@@ -13,12 +19,6 @@ import type {
   NodeStateChange,
   PendingElection,
 } from './node-state';
-import {
-  type ActivityEvent,
-  type ExplainSources,
-  nodeNameFromId,
-  POLL_ROUND_TOLERANCE_MS,
-} from './timeline-event';
 
 const clusterViewIn = (answer: NodeState['answer']): ClusterView | undefined =>
   answer?.kind === 'data' ? answer.cluster : undefined;

@@ -1,7 +1,7 @@
 import type { EngineEvent } from '../docker/events';
 import type { NodeSnapshot } from '../model/snapshot';
 import { type EventId, storedEventText } from '../stored/event-texts';
-import type { ActivityEvent, EngineAction, FailoverPart } from './timeline-event';
+import type { ActivityEvent, EngineAction, FailoverPart } from './activity-event';
 
 /** The subject (`about`) of events about a node's container. */
 export const containerSubjectOf = (nodeId: string) => `container ${nodeId}`;

@@ -2,7 +2,6 @@ import type { ActivityEntry, ActivitySeverity, ActivityTopic } from '../model/ac
 import { formatDuration } from '../model/format';
 import { nameList, type Text, text } from '../model/text';
 import { type EventId, storedEventText } from '../stored/event-texts';
-import type { EventHistory } from './history';
 import {
   type ActivityEvent,
   type EngineAction,
@@ -13,7 +12,8 @@ import {
   POLL_ROUND_TOLERANCE_MS,
   type ReportedEvent,
   toReportedEvent,
-} from './timeline-event';
+} from './activity-event';
+import type { EventHistory } from './event-history';
 
 /**
  * A failover accepts no further events when this much time has passed since its last step. Once it has ended, {@link

@@ -5,7 +5,7 @@ import type { Shape } from '../model/spec';
 import type { Text } from '../model/text';
 import { describeWrites } from '../model/write-count';
 import { storedEventText } from '../stored/event-texts';
-import { nodeNameFromId } from './timeline-event';
+import { nodeNameFromId } from './activity-event';
 
 /** Describes a loss, its cause, and the setting that limits it. */
 function describeLoss(loss: DataLoss, shape: Shape): [what: Text, ...details: Text[]] {

@@ -11,11 +11,11 @@ import type { TopologySnapshot } from '../model/snapshot';
 import { observedRole, replicationOf } from '../model/topology';
 import type { Store } from '../monitor/store';
 import { toSharedEntry } from '../stored/activity';
-import type { SharedEntry } from '../stored/kept-entry';
+import type { SharedEntry } from '../stored/shared-entry';
+import { MAX_ACTIVITY_ENTRIES, MAX_LOSSES } from './activity-log';
 import { findLosses } from './find-losses';
 import { lossEntry, lossEntryId } from './loss-entry';
 import type { LossSource } from './loss-source';
-import { MAX_ACTIVITY_ENTRIES, MAX_LOSSES } from './timeline';
 
 /** Another process stores the report of its drill within this time, unless it was canceled or has died. */
 const DRILL_REPORT_TIMEOUT_MS = 20_000;

@@ -6,6 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf, observedRole } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
+import { type ActivityEvent, type FailoverPart, nodeNameFromId } from './activity-event';
 import { electionOf, vacancyOf } from './cluster-elections';
 import type { FailingPeer, NodeObservation, NodeState, NodeStateChange } from './node-state';
 import {
@@ -15,7 +16,6 @@ import {
   nextSyncTracking,
   servedSyncEvents,
 } from './resynchronizations';
-import { type ActivityEvent, type FailoverPart, nodeNameFromId } from './timeline-event';
 
 /** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
 export function stateAfter(observation: NodeObservation): NodeState {

@@ -4,9 +4,9 @@ import type { NodeSnapshot, SyncCounters } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
-import { CLOCK_DRIFT_TOLERANCE_MS } from './log-times';
+import type { ActivityEvent, ExplainSources } from './activity-event';
+import { CLOCK_DRIFT_TOLERANCE_MS } from './event-timestamper';
 import type { NodeObservation, NodeState, NodeStateChange, SyncTracking } from './node-state';
-import type { ActivityEvent, ExplainSources } from './timeline-event';
 
 /** A master's counter may show a resynchronization a round or two later than its replica does. */
 const MAX_SAMPLES = 4;

@@ -6,8 +6,8 @@ import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../model/s
 import type { Text } from '../model/text';
 import { findNodeAt, sentinelViewsOf } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
-import { CLOCK_DRIFT_TOLERANCE_MS, pollBriefly } from './log-times';
-import type { ActivityEvent } from './timeline-event';
+import type { ActivityEvent } from './activity-event';
+import { CLOCK_DRIFT_TOLERANCE_MS, pollBriefly } from './event-timestamper';
 
 type EventExplainer = NonNullable<ActivityEvent['explain']>;
 

@@ -5,8 +5,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, sentinelViewsOf, topologyStructure } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
+import type { ActivityEvent, FailoverPart } from './activity-event';
 import { describeNextAttempt, explainChoice, explainVotes } from './sentinel-elections';
-import type { ActivityEvent, FailoverPart } from './timeline-event';
 
 /**
  * Messages left out because other sources say it better: roles and links come from the nodes, epochs from the switch, and known

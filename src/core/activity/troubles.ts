@@ -4,8 +4,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf, sentinelViewsOf } from '../model/topology';
 import { storedEventText } from '../stored/event-texts';
+import type { ActivityEvent } from './activity-event';
 import { containerSubjectOf } from './engine-events';
-import type { ActivityEvent } from './timeline-event';
 
 /** A problem that entries open and close. Both lists hold observations: a subject with its state. */
 export interface TroublePattern {

@@ -2,7 +2,7 @@ import { connect, isIP } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import Dockerode from 'dockerode';
 import { timeLimits } from '../time-limits';
-import { SshTransport } from './connection/ssh-route';
+import { SshTransport } from './connection/ssh-transport';
 import type { EngineEndpoint } from './endpoint';
 import { Engine, EngineAgent, type EngineTransport, engineNotResponding, requestEngine } from './engine';
 import { WindowsContainersFailure } from './engine-errors';

@@ -4,8 +4,8 @@ import { readAnnouncement } from '../locks/announcement';
 import { LeaseWatch } from '../locks/lease-watch';
 import { isStopped } from '../model/capabilities';
 import { debugOnError, errorMessage } from '../model/failure';
+import { CoalescingQueue } from './coalescing-queue';
 import type { MonitorContext } from './monitor-context';
-import { CoalescingQueue } from './turns';
 
 interface OtherOperationsOptions extends MonitorContext {
   /** The engine, while it is connected and anything is being viewed. */

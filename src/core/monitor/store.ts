@@ -9,7 +9,7 @@ import type { Text } from '../model/text';
 import { getOrCreate } from '../model/util/collections';
 import { deepEqual } from '../model/util/deep-equal';
 import { Emitter } from '../model/util/emitter';
-import { RunningOperations } from './activities';
+import { RunningOperations } from './running-operations';
 
 /** Ticks the steps that the servers have reached. @returns the same object if nothing has changed */
 export type AdvanceExercise = (progress: ExerciseProgress, snapshot: TopologySnapshot) => ExerciseProgress;

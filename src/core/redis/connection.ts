@@ -5,7 +5,7 @@ import type { RouteName, ServerTarget } from './dial';
 import { DNS_LOOKUP_TIMEOUT_MS, LookupStalls } from './lookup-stalls';
 import { openClient, type RedisClient } from './open-client';
 import { type CommandChunks, pipeCommands } from './pipe';
-import { isReadOnlyCommand } from './questions';
+import { isReadOnlyCommand } from './read-only-commands';
 import {
   type BytesReply,
   ConnectionLost,

@@ -1,5 +1,5 @@
-import { ActivityVolumes } from '../activity/timeline-volumes';
-import { ActivityLogs } from '../activity/timelines';
+import { ActivityLogs } from '../activity/activity-logs';
+import { ActivityVolumes } from '../activity/activity-volumes';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { ReplicationHistory } from '../monitor/history/history-recorder';

@@ -24,8 +24,8 @@ import {
   recordWithValues,
 } from '../model/util/guards';
 import { isRecord } from '../model/util/json';
-import { lossRevision, type SharedEntry } from './kept-entry';
 import { isProgramImpact, isProgramsReport } from './program-reports';
+import { lossRevision, type SharedEntry } from './shared-entry';
 
 const isClientImpact = objectWith<ClientImpact>({
   master: isString,

@@ -2,7 +2,7 @@
 
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
-import type { ReplicatedWrite } from '../model/losses/own-writes';
+import type { ReplicatedWrite } from '../model/losses/unreplicated-writes';
 import { isNumber, isString, listOf, objectWith, optional } from '../model/util/guards';
 import { parseJson } from '../model/util/json';
 import type { TarFile } from '../model/util/tar-file';

@@ -22,7 +22,7 @@ import {
   kindOfAnswer,
   type LiveAnswer,
   serverIdsIn,
-} from '../discovery/grouping/sighting';
+} from '../discovery/grouping/server-observation';
 import type { AddressAccess, AddressEntry } from './address-entry';
 import { queryOwnAddress } from './query-own-address';
 

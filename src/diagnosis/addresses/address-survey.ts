@@ -15,7 +15,7 @@ import { collectSentinelHellos } from '../../core/redis/sentinel-events';
 import { hostToDial } from '../discovery/grouping/address-resolver';
 import { memberAddressesOf, toAddressTopology } from '../discovery/grouping/addressed-topology';
 import { groupServers, type ServerGroup } from '../discovery/grouping/group-servers';
-import type { AddressObservation } from '../discovery/grouping/sighting';
+import type { AddressObservation } from '../discovery/grouping/server-observation';
 import { type AddressAccess, helloToPeerReport, type SurveyOptions } from './address-entry';
 import { AddressRoute } from './address-route';
 

@@ -11,7 +11,7 @@ import type {
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { planAccessFix } from './access-cure';
+import { planAccessFix } from './access-fix';
 import {
   type ClientWalk,
   describeRedirection,
@@ -22,7 +22,7 @@ import {
   type NodeEndpoint,
   withNodeEvidence,
 } from './client-route';
-import { type AccessJudgment, describeLoopbackRestriction, inferAccess, unknownAccess } from './work-out';
+import { type AccessJudgment, describeLoopbackRestriction, inferAccess, unknownAccess } from './infer-access';
 
 type EndpointVisit = NodeEndpoint & ConnectionOutcome;
 

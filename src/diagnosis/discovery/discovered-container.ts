@@ -10,7 +10,7 @@ import {
   kindOfAnswer,
   type LiveAnswer,
   serverIdsIn,
-} from './grouping/sighting';
+} from './grouping/server-observation';
 
 /** A container that may run servers, and what is known about them so far. */
 export class DiscoveredContainer {

@@ -13,7 +13,7 @@ import { queryNode } from '../../core/redis/queries/query-node';
 import type { TlsIdentity } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 import { type DiscoveredContainer, DiscoveredServer } from './discovered-container';
-import { areNeighbors } from './grouping/compose';
+import { areNeighbors } from './grouping/container-proximity';
 import { answersTls, type ProbeVerdict, probeServer } from './probe';
 
 interface DiscoveryProbeOptions extends Pick<DiscoveryOptions, 'connections' | 'log' | 'now' | 'onChange'> {

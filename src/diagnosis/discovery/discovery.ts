@@ -29,9 +29,9 @@ import {
   kindOfAnswer,
   networkNamespaceOf,
   serverIdsIn,
-} from './grouping/sighting';
-import { assignIdsAndNames } from './identity';
+} from './grouping/server-observation';
 import { SavedLogins } from './saved-logins';
+import { assignIdsAndNames } from './topology-identity';
 
 /** How often to compare the saved logins with the engine's containers: once a day. */
 const LOGIN_CLEANUP_INTERVAL_MS = 86_400_000;

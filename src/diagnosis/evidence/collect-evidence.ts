@@ -24,7 +24,7 @@ import {
   requireContainer,
 } from '../../core/model/topology';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
-import { areNeighbors } from '../discovery/grouping/compose';
+import { areNeighbors } from '../discovery/grouping/container-proximity';
 import { isTimingOut } from '../findings/containers/containers';
 import { findForeignSentinels } from '../findings/sentinel/foreign-sentinels';
 import { createsOnlyMasters } from '../repair-plans/create-cluster';
@@ -36,7 +36,7 @@ import {
   toContainerEvidence,
 } from './container-evidence';
 import type { EvidenceRound } from './evidence-round';
-import { findLeftoverContainer } from './left-containers';
+import { findLeftoverContainer } from './leftover-containers';
 import { isMasterLinkDown, needsLog, readContainerOutput, readLogFile, toLogEvidence } from './log-evidence';
 import { readLookupEvidence } from './lookup-evidence';
 import { findServersSharingData, findUnreadConfig, readOtherServer } from './mount-evidence';

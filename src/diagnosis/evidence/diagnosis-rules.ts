@@ -1,7 +1,7 @@
 // Loaded once there is a topology to examine, so that it does not slow down the activation. One import() for all of it keeps
 // the bundler from splitting it into many small files.
 
-export * from '../../core/activity/timeline-rules';
+export * from '../../core/activity/activity-rules';
 export { AddressSurvey } from '../addresses/address-survey';
 export { clientAccessFromWalk, walkAsClient } from '../client-access/client-walk';
 export { doubtfulSlots } from '../cluster-views';

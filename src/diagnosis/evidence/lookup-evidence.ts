@@ -6,7 +6,7 @@ import { isIpAddress } from '../../core/model/addresses/addresses';
 import type { DnsLookupEvidence } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, replicationOf, sentinelViewsOf } from '../../core/model/topology';
-import { isNodeHostname, settingValueOf } from '../links/ends';
+import { isNodeHostname, settingValueOf } from '../links/link-ends';
 import type { InspectedContainer } from './mounts';
 
 interface LookupContext {

@@ -4,7 +4,7 @@ import { evidenceLine, type Finding, type FindingRule, type RuleMatch } from '..
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { manualAdviceOf, manualCommandsOf } from '../repair-plans/by-hand';
+import { manualAdviceOf, manualCommandsOf } from '../repair-plans/manual-steps';
 import { findRepairRefusal } from '../repair-plans/plan-repair';
 import { arrangeByCause } from './causes';
 import { driftedAddress, misannounced } from './cluster/cluster-addresses';
@@ -52,8 +52,8 @@ import * as viewRules from './sentinel/sentinel-views';
 import { staleReplicas, staleSentinels } from './sentinel/silent-peers';
 import { blockedCommands, renamedSentinel } from './servers/blocked-commands';
 import { settingsDiffer } from './servers/differing-settings';
-import { possibleFragment, serverDown, sharedAddress } from './servers/identity';
 import * as leftBehind from './servers/left-behind';
+import { possibleFragment, serverDown, sharedAddress } from './servers/membership';
 import * as connectionRules from './servers/refused-connections';
 import { cannotSaveRule, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
 import { unreadConfigRule } from './servers/unread-config';

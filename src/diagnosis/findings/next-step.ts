@@ -4,6 +4,7 @@ import { hasContainerOrPod } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { kubectlLogsLine, podClientLine } from '../kubernetes/kubectl-lines';
+import { isLoginAccepted } from '../links/handshake';
 import {
   isOwnHost,
   type LinkListener,
@@ -11,10 +12,9 @@ import {
   type NodeLink,
   settingValueOf,
   usesTlsForLink,
-} from '../links/ends';
-import { isLoginAccepted } from '../links/handshake';
+} from '../links/link-ends';
 import { networksOf } from '../networks';
-import { cliProgramOf } from '../repair-plans/by-hand';
+import { cliProgramOf } from '../repair-plans/manual-steps';
 import { applicableEntries, type ConditionalList } from './define-rule';
 
 // Advice for problems whose cause no rule knows: what was ruled out, and a command that shows more.

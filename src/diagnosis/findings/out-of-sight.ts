@@ -1,4 +1,4 @@
-import { mayNodeRunOutsideEngine } from '../../core/model/rules/address-place';
+import { mayNodeRunOutsideEngine } from '../../core/model/rules/address-kind';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';

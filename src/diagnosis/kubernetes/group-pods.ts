@@ -9,7 +9,7 @@ import {
   kindOfAnswer,
   type LiveAnswer,
   serverIdsIn,
-} from '../discovery/grouping/sighting';
+} from '../discovery/grouping/server-observation';
 import type { NamespaceListing } from './api-types';
 import { isCandidateAt, type PodServerCandidate } from './candidates';
 

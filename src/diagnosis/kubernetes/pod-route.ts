@@ -9,7 +9,7 @@ import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { queryNode } from '../../core/redis/queries/query-node';
 import { timeLimits } from '../../core/time-limits';
-import type { LiveAnswer } from '../discovery/grouping/sighting';
+import type { LiveAnswer } from '../discovery/grouping/server-observation';
 import type { PodServerCandidate } from './candidates';
 import type { QueriedPodServer } from './group-pods';
 import type { NamespaceClient } from './namespace-client';

@@ -5,7 +5,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import { recentRefusalLines } from '../server-records';
-import type { LinkMismatch, NodeLink } from './ends';
 import {
   loginMismatch,
   modeMismatch,
@@ -15,6 +14,7 @@ import {
   tlsMismatch,
   trustMismatch,
 } from './handshake';
+import type { LinkMismatch, NodeLink } from './link-ends';
 import {
   announcementMismatch,
   bindMismatch,

@@ -27,7 +27,7 @@ import {
   settingValueOf,
   tlsDirectiveOf,
   usesTlsForLink,
-} from './ends';
+} from './link-ends';
 
 export function modeMismatch({ kind, to }: NodeLink): LinkMismatch | undefined {
   if (kind !== 'bus' || settingValueOf(to, 'cluster-enabled') !== 'no') return undefined;

@@ -1,7 +1,7 @@
 // Checks of whether a connection arrives at its target.
 
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
-import { classifyAddress } from '../../core/model/rules/address-place';
+import { classifyAddress } from '../../core/model/rules/address-kind';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
 import { idsOf, observationLine } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -20,7 +20,7 @@ import {
   type NodeLink,
   settingLine,
   settingValueOf,
-} from './ends';
+} from './link-ends';
 
 const goesThroughHost = ({ dialed }: NodeLink, snapshot: TopologySnapshot): boolean =>
   dialed !== undefined && classifyAddress(dialed.host, snapshot) === 'host';

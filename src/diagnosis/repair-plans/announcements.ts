@@ -4,7 +4,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { usesTls } from '../../core/model/topology';
 import { REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
-import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/ends';
+import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
 import { type AddressedClusterMember, findWrongAnnouncement, sortedClusterMembersIn } from './cluster';
 import { contestedKeys, meetStep } from './meet';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';

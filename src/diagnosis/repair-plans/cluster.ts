@@ -5,7 +5,7 @@ import { hasAllKeysOf } from '../../core/model/copies/compare-replies';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
 import { isWithinPath, type MisannouncedEvidence } from '../../core/model/observed/evidence';
-import { classifyAddress } from '../../core/model/rules/address-place';
+import { classifyAddress } from '../../core/model/rules/address-kind';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -22,7 +22,7 @@ import { nodeRef } from '../../topologies/failover/failover-plan';
 import { planPromotions } from '../../topologies/failover/plan-failover';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { type ClusterMember, respondingClusterNodesIn } from '../cluster-views';
-import { sendStep, startOrUnpauseSteps } from './by-hand';
+import { sendStep, startOrUnpauseSteps } from './manual-steps';
 import {
   createRepairPlan,
   distinctByTextKey,

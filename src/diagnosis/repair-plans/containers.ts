@@ -20,8 +20,8 @@ import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../topologies/server-config/tls';
 import { hasFixedAddress, networksOf } from '../networks';
 import { withRecreationWarning } from '../restart-advice';
-import { refuseUnlessAllRespond, startOrUnpauseSteps } from './by-hand';
 import { type AddressedClusterMember, onEveryNode, sortedClusterMembersIn } from './cluster';
+import { refuseUnlessAllRespond, startOrUnpauseSteps } from './manual-steps';
 import { planMeetAgain } from './meet';
 import {
   createRepairPlan,

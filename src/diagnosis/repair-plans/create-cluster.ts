@@ -15,8 +15,8 @@ import { nodeByRef } from '../../topologies/failover/failover-plan';
 import { allotSlots } from '../../topologies/server-config/cluster-config';
 import { CONNECT_NETWORKS_ADVICE } from '../links/route';
 import { mostCommonNetwork, networksOf, shareNoNetwork } from '../networks';
-import { refuseUnlessAllRespond } from './by-hand';
 import { type AddressedClusterMember, onEveryNode, sortedClusterMembersIn } from './cluster';
+import { refuseUnlessAllRespond } from './manual-steps';
 import { claimSameSlot, meetSteps } from './meet';
 import {
   createRepairPlan,

@@ -18,7 +18,7 @@ import {
   rootMaster,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { type ManualAdvice, promotionSteps, startOrUnpauseSteps, toManualSteps } from './by-hand';
+import { type ManualAdvice, promotionSteps, startOrUnpauseSteps, toManualSteps } from './manual-steps';
 import {
   type ManualStep,
   type RepairPlan,

@@ -11,7 +11,7 @@ import { userAction } from '../../core/model/user-actions';
 import { groupBy } from '../../core/model/util/collections';
 import type { ConfigSource } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
-import { settingValueOf as settingOf } from '../links/ends';
+import { settingValueOf as settingOf } from '../links/link-ends';
 import { networksOf } from '../networks';
 import {
   LastingAddresses,

@@ -6,9 +6,9 @@ import { isReadOnly } from '../../core/model/sources';
 import { text } from '../../core/model/text';
 import { keyCountOf } from '../../core/model/topology';
 import type { RedisCommand } from '../../topologies/nodes/commands';
-import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/ends';
-import { startOrUnpauseSteps } from './by-hand';
+import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
 import { type AddressedClusterMember, sortedClusterMembersIn } from './cluster';
+import { startOrUnpauseSteps } from './manual-steps';
 import {
   createRepairPlan,
   type RepairOf,

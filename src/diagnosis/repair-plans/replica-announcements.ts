@@ -4,7 +4,7 @@ import { type Text, text } from '../../core/model/text';
 import { masterOf, observedRole, sentinelViewsOf } from '../../core/model/topology';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { REWRITE_COMMAND } from '../../topologies/nodes/commands';
-import { settingValueOf } from '../links/ends';
+import { settingValueOf } from '../links/link-ends';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import {
   type CommandStep,

@@ -16,10 +16,10 @@ import { REWRITE_COMMAND } from '../../topologies/nodes/commands';
 import { findFailingOverSentinel, shardFor } from '../../topologies/nodes/shard-roles';
 import { checkLink } from '../links/check-link';
 import { findUnresolvedNames } from '../logs/log-causes';
-import { refuseAsNotResponding } from './by-hand';
 import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
 import { planJoinNetwork } from './containers';
 import { containerNameInsteadOf } from './lasting-addresses';
+import { refuseAsNotResponding } from './manual-steps';
 import {
   createRepairPlan,
   distinctByTextKey,

@@ -18,7 +18,7 @@ import { isBeforePromotion, sentinelResetCommand } from '../../topologies/failov
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { cannotComeUp } from '../links/check-link';
-import { refuseAsNotResponding, startOrUnpauseSteps } from './by-hand';
+import { refuseAsNotResponding, startOrUnpauseSteps } from './manual-steps';
 import {
   createRepairPlan,
   hostnameOf,

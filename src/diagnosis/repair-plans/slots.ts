@@ -12,8 +12,8 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import { strandedKeysOn } from '../../core/model/slots/stranded-keys';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { startOrUnpauseSteps } from './by-hand';
 import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
+import { startOrUnpauseSteps } from './manual-steps';
 import {
   createRepairPlan,
   type RepairOf,

@@ -1,6 +1,6 @@
 import { Failure } from '../../core/model/failure';
 import { render, type Text, text } from '../../core/model/text';
-import { adviceWithCommands, manualAdviceOf } from './by-hand';
+import { adviceWithCommands, manualAdviceOf } from './manual-steps';
 import {
   REPAIR_STRATEGIES,
   type RepairPlan,

@@ -6,8 +6,8 @@ import { text } from '../../core/model/text';
 import type { Diagnoser, TopologyReader } from '../../core/monitor/roles';
 import { cancelableDelay } from '../../core/wait';
 import { ALL_RULES, evaluateNow } from '../findings/evaluate-rules';
-import { type RecheckResult, recheckAfterRepair, repairSettleTimeMs } from '../findings/repairs/remaining';
-import { findingsFingerprint } from '../repair-plans/rounds';
+import { type RecheckResult, recheckAfterRepair, repairSettleTimeMs } from '../findings/repairs/recheck';
+import { findingsFingerprint } from '../repair-plans/repair-rounds';
 import { mastersIn } from '../roles';
 
 interface CheckContext {

@@ -16,16 +16,16 @@ import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
 import type { FailoverStep } from '../../topologies/failover/failover-plan';
-import { unintendedProblemsIn } from '../findings/repairs/remaining';
-import { adviceWithCommands } from '../repair-plans/by-hand';
+import { unintendedProblemsIn } from '../findings/repairs/recheck';
 import { findingIdOf, findingName } from '../repair-plans/finding-name';
 import { type LastingEdit, lastingEdits, withoutOverruledEdits } from '../repair-plans/lasting-edits';
+import { adviceWithCommands } from '../repair-plans/manual-steps';
 import type { RepairPlan, RepairStrategy } from '../repair-plans/repair-plan';
+import { findingsToRepair } from '../repair-plans/repair-rounds';
 import { formatStepCommands } from '../repair-plans/repair-step';
-import { findingsToRepair } from '../repair-plans/rounds';
 import { chooseStrategy, type StrategyChoice, StrategyNeeded, strategiesOf } from '../repair-plans/strategy';
+import { readNetworkAddressesEntry } from './network-addresses-entry';
 import { prepareRepair } from './prepare-repair';
-import { readNetworkAddressesEntry } from './present-network';
 
 /** A plan's steps, as shown before anything is sent. */
 export const previewStepsOf = ({ steps }: RepairPlan): FailoverStep[] =>

@@ -17,7 +17,7 @@ import { userAction } from '../../core/model/user-actions';
 import { distinctBy, groupBy } from '../../core/model/util/collections';
 import { proposeApply } from '../../topologies/apply/apply';
 import { runOperation } from '../../topologies/run-operation';
-import { type RecheckResult, recheckAfterRepair, unintendedProblemsIn } from '../findings/repairs/remaining';
+import { type RecheckResult, recheckAfterRepair, unintendedProblemsIn } from '../findings/repairs/recheck';
 import { findingName } from '../repair-plans/finding-name';
 import type { KeyConflictResolver, RepairOf, RepairPlan } from '../repair-plans/repair-plan';
 import {
@@ -27,7 +27,7 @@ import {
   isCoveredByPlans,
   mergeRepairs,
   repairMergeKey,
-} from '../repair-plans/rounds';
+} from '../repair-plans/repair-rounds';
 import { type StrategyChoice, StrategyNeeded } from '../repair-plans/strategy';
 import { checkRepair, type RepairFollowUp } from './check-repair';
 import { noChangedFiles, trackMountedFiles } from './mounted-files';

@@ -12,7 +12,7 @@ import {
   hasProtectedKeys,
   lostProtectionRemark,
 } from '../../topologies/backup/restore/eviction-protection';
-import { copyNonKeyData, planNonKeyDataCopy } from '../../topologies/slots/carry-beside-keys';
+import { copyNonKeyData, planNonKeyDataCopy } from '../../topologies/slots/copy-non-key-data';
 import { countByDatabase, countKeysInSlots } from '../../topologies/slots/count-keys';
 import { sendTo, sendWithAsking } from '../../topologies/slots/key-by-key';
 import { waitForGossip } from '../../topologies/slots/late-gossip';
@@ -28,8 +28,8 @@ import { describeRuleLossOfSlot, RULE_LOSS_ADVICE } from '../../topologies/slots
 import { type AddressedClusterMember, clusterMasters } from '../repair-plans/cluster';
 import type { KeyConflictChoice } from '../repair-plans/repair-plan';
 import type { ReturnKeysStep } from '../repair-plans/repair-step';
-import { refreshExaminedTopology } from './await-effect';
 import type { RepairContext, StepContext } from './repair-context';
+import { refreshExaminedTopology } from './wait-for-effect';
 
 const KEYS_PER_MIGRATE = 100;
 

@@ -43,8 +43,6 @@ import {
   type RepairStep,
   writesConfigFile,
 } from '../repair-plans/repair-step';
-import { waitForDiscards } from './await-discards';
-import { refreshExaminedTopology, waitForCondition } from './await-effect';
 import { prepareRepair } from './prepare-repair';
 import { recreateNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
@@ -52,6 +50,8 @@ import { nodeOfStep, type RepairContext, type RunningRepair, type StepContext } 
 import { returnKeys } from './return-keys';
 import { sendCommands } from './send-commands';
 import { settleInterruptedRecreation } from './settle-node';
+import { waitForDiscards } from './wait-for-discards';
+import { refreshExaminedTopology, waitForCondition } from './wait-for-effect';
 
 /**
  * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in

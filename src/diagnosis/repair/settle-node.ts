@@ -11,7 +11,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findNodeByName, requireContainer } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
-import { restoreOldContainer } from '../../topologies/apply/rolling-restart/put-back';
+import { restoreOldContainer } from '../../topologies/apply/rolling-restart/restore-containers';
 import { readInfo } from '../../topologies/nodes/node-state';
 import type { Remark } from '../../topologies/nodes/remark';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';

@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
+import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
 import type { Application } from '../../core/application';
 import { readLogTail } from '../../core/docker/containers/logs';
 import { hasImage } from '../../core/docker/images/images';

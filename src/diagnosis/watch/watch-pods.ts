@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { Diagnostics } from '../evidence/diagnostics';
 import { diagnoseTopology } from '../findings/diagnose';
-import type { TopologyHealthSummary } from '../findings/survey';
+import type { TopologyHealthSummary } from '../findings/diagnose-all';
 import { type NamespaceEntry, resolveKubeTarget } from '../kubernetes/kubectl';
 import type { PodSurvey } from '../kubernetes/pod-survey';
 import { AddressMonitor } from './address-monitor';

@@ -7,10 +7,10 @@ import { type Text, text } from '../../core/model/text';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
 import { settleAll } from '../../topologies/nodes/wait';
+import { type CheckForwarder, type ForwardRequest, openCheckForwarder } from './check-forwarder';
 import { type ClusterCheck, type ClusterIncident, isFlush, type RefusedCommand } from './finding';
 import { FindingTally } from './finding-tally';
 import { ForwardedTraffic } from './forwarded-traffic';
-import { type CheckForwarder, type ForwardRequest, openCheckForwarder } from './forwarder';
 import { MonitorRecorder } from './recorder';
 
 /** A running recording of the commands that programs send to a topology. */

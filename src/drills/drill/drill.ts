@@ -1,4 +1,4 @@
-import { eventsSince, MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
+import { eventsSince, MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
 import type { Application } from '../../core/application';
 import type { ReportDocument } from '../../core/document';
 import { assertActionPossible } from '../../core/model/conditions';

@@ -24,7 +24,7 @@ import {
 import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
 import { DrillClients } from './drill-clients';
 import { EarlyDemotion } from './early-demotion';
-import { FaultVerifier } from './fault-witness';
+import { FaultVerifier } from './fault-verifier';
 import { beginFault, continueFault, createDrillRecord, endFault, noteSettings } from './inject-fault';
 import type { DrillPlan } from './plan-drill';
 import { isSingleServer, planPossibleDrill, TRY_FAILOVER_ADVICE } from './prepare-drill';

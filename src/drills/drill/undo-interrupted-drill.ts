@@ -19,7 +19,7 @@ import { describeUndoProblems, undoChanges } from '../../topologies/temporary-ch
 import {
   describeUndoneSettings,
   undoLeftoverChanges,
-} from '../../topologies/temporary-changes/undo-left-changes';
+} from '../../topologies/temporary-changes/undo-leftover-changes';
 import { FAULT_KINDS } from '../faults/faults';
 import { ClientConnections, removeDrillKeys } from './drill-client';
 import { endFault } from './inject-fault';

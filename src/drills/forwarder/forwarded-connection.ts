@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
-import { ReplyMatcher } from './conversation';
 import type { ConnectionListener, ForwardedCommand } from './exchange';
+import { ReplyMatcher } from './reply-matcher';
 import type { AddressTranslation } from './translate-addresses';
 import { CommandTranslator, ReplyTranslator } from './translators';
 

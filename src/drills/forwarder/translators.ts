@@ -1,4 +1,4 @@
-import type { ReplyMatcher } from './conversation';
+import type { ReplyMatcher } from './reply-matcher';
 import {
   type AddressTranslation,
   listsNodes,

@@ -8,7 +8,7 @@ import type { TutorialRole } from './headings';
 import type { TutorialInterruption } from './interruptions';
 import { WRITE_COMMAND_PATTERN } from './line-patterns';
 import { type NodeNameByAlias, namesToRemember } from './match-servers';
-import { type MatchedPaste, toMatchedPaste } from './paste-setting';
+import { type MatchedPaste, toMatchedPaste } from './paste-context';
 import { masterNamedBy } from './pasted-command';
 import { pauseId } from './pauses';
 

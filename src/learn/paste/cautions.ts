@@ -13,7 +13,7 @@ import {
 import { findCommand } from '../console/command-list';
 import { maskLine } from '../console/hide-passwords';
 import { isCommand } from '../console/typed-command';
-import type { MatchedPaste } from './paste-setting';
+import type { MatchedPaste } from './paste-context';
 import { mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { matchesArity } from './split-comment';
 

@@ -3,7 +3,7 @@ import { type Text, text } from '../../core/model/text';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { isCommand } from '../console/typed-command';
 import { headingAlias } from './headings';
-import type { MatchedPaste } from './paste-setting';
+import type { MatchedPaste } from './paste-context';
 import type { PastedCommand } from './pasted-command';
 import { findServerArgument } from './rewrite-command';
 

@@ -15,9 +15,9 @@ import { joinCommandLine } from '../console/command-line';
 import { type Alias, DEFAULT_REDIS_PORT, isUnnamedAlias } from './aliases';
 import { stopPhraseIn, type TutorialInterruption, takesServerDown } from './interruptions';
 import { WRITE_COMMAND_PATTERN } from './line-patterns';
-import type { MatchedPaste } from './paste-setting';
+import type { MatchedPaste } from './paste-context';
 import type { PastedCommand } from './pasted-command';
-import type { PlannedRoles } from './planned-links';
+import type { PlannedRoles } from './planned-roles';
 
 export interface PastePause {
   /** Also the alias under which the user chooses its node. */

@@ -15,10 +15,10 @@ import { PASTE_LIMITS } from './lines';
 import { type AliasMention, matchServers, type NodeNameByAlias, type TutorialServer } from './match-servers';
 import { findClusterCreateAliases, idFactsInComment, mentionsInCommand, mentionsInPaste } from './mentions';
 import type { Paste } from './paste';
-import { type MatchedPaste, type PasteContext, type PasteProgress, toMatchedPaste } from './paste-setting';
+import { type MatchedPaste, type PasteContext, type PasteProgress, toMatchedPaste } from './paste-context';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { findNextPause, findRoleMismatchPause, type PastePause } from './pauses';
-import { PlannedRoles } from './planned-links';
+import { PlannedRoles } from './planned-roles';
 import {
   chooseNodeMessage,
   createMasterNameMapper,

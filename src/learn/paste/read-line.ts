@@ -22,7 +22,7 @@ import {
 import { endsSentence, isUnfinishedSentence, looksLikeCommand, soundsLikeProse } from './looks-like-command';
 import { readBareLine, readHereDocumentLine, readPromptedLine } from './read-redis-lines';
 import { readShellLine, recordServerStart, trackShellLoop } from './read-shell-lines';
-import type { LeftOutReason, PasteReaderState } from './reading';
+import type { LeftOutReason, PasteReaderState } from './reader-state';
 import { readServerStart, startsServer } from './server-start';
 import { splitComment } from './split-comment';
 

@@ -11,7 +11,7 @@ import type { LeftOutLine, Paste } from './paste';
 import { masterNamedBy, type PastedCommand } from './pasted-command';
 import { readPastedLine } from './read-line';
 import { readComposeService } from './read-shell-lines';
-import type { PasteReaderState } from './reading';
+import type { PasteReaderState } from './reader-state';
 import { placeSentinelFiles } from './sentinel-files';
 import { flattenService } from './server-start';
 import { countWordsInRanges } from './shell-line';

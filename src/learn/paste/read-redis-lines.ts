@@ -6,7 +6,7 @@ import type { CommandLocation } from './author-session';
 import { COMMAND_DIRECTIVE_PATTERN, COMMENT_PATTERN } from './line-patterns';
 import { looksLikeCommand, soundsLikeProse } from './looks-like-command';
 import type { PastedCommand } from './pasted-command';
-import type { HereDocument, LeftOutReason, PasteReaderState } from './reading';
+import type { HereDocument, LeftOutReason, PasteReaderState } from './reader-state';
 import { splitComment, TRAILING_REMARK_PATTERN } from './split-comment';
 import { substituteVariables } from './variables';
 

@@ -10,7 +10,7 @@ import { LOOP_START } from './line-patterns';
 import type { ComposeService } from './lines';
 import type { PastedCommand } from './pasted-command';
 import { isRedisTrib, parsePastedClusterTool } from './read-tool';
-import type { LeftOutReason, PasteReaderState } from './reading';
+import type { LeftOutReason, PasteReaderState } from './reader-state';
 import {
   flattenService,
   readServerStart,

@@ -9,7 +9,7 @@ import { type ClusterToolCall, clusterToolArgs, replaceNodeIds } from '../consol
 import { asSentinelConfig, asSentinelSet, parseSlotRangeCommand } from '../console/rewrite';
 import { isCommand } from '../console/typed-command';
 import { type Alias, addressAlias, aliasLabel, aliasOfAddress } from './aliases';
-import type { MatchedPaste } from './paste-setting';
+import type { MatchedPaste } from './paste-context';
 import type { PastedCommand } from './pasted-command';
 import { expandBraces } from './shell-line';
 

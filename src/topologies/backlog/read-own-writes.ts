@@ -1,7 +1,6 @@
 import { readReplicationLogs } from '../../core/activity/replication-logs';
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { throwIfCancelled, warnOnError } from '../../core/model/failure';
-import type { ReplicatedWrite, UnreplicatedWrites } from '../../core/model/losses/own-writes';
 import { knownForks } from '../../core/model/losses/replication-log';
 import {
   forksInReplies,
@@ -9,6 +8,7 @@ import {
   type StreamFork,
   streamPositionOf,
 } from '../../core/model/losses/stream-forks';
+import type { ReplicatedWrite, UnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
 import { hasNeverReplicated, type Info } from '../../core/model/parse/info';
 import { parseKeyPositions } from '../../core/model/slots/key-positions';
 import type { NodeSnapshot } from '../../core/model/snapshot';

@@ -3,7 +3,7 @@ import {
   isReplicatedWrite,
   looksLikeExpiry,
   type ReplicatedWrite,
-} from '../../core/model/losses/own-writes';
+} from '../../core/model/losses/unreplicated-writes';
 import {
   type CommandArgs,
   commandKeysOf,

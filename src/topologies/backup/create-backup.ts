@@ -25,7 +25,10 @@ import {
   warnOnError,
 } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
-import { summarizeUnreplicatedWrites, type UnreplicatedWrites } from '../../core/model/losses/own-writes';
+import {
+  summarizeUnreplicatedWrites,
+  type UnreplicatedWrites,
+} from '../../core/model/losses/unreplicated-writes';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -15,7 +15,7 @@ import { SENDER_KEY } from '../../core/model/sample-traffic';
 import { type Text, text } from '../../core/model/text';
 import { withAllowedSizes } from '../../core/model/validate-spec';
 import type { NodeControl, Provisioner } from '../../core/monitor/roles';
-import { hasData } from '../compare-data/beside-keys';
+import { hasData } from '../compare-data/non-key-data';
 import { choosePorts } from '../create/choose-ports';
 import { createTopology } from '../create/create-topology';
 import { generatePassword } from '../create/new-secrets';

@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { topologyNameProblem } from '../../core/model/validate-spec';
-import { copyManualSettings, readManualSettings } from '../apply/copy-hand-made';
+import { copyManualSettings, readManualSettings } from '../apply/copy-manual-settings';
 import { suggestedBackupName } from '../backup/backup-layout';
 import { createBackup, discardBackup } from '../backup/create-backup';
 import { findDataMasters } from '../backup/data-masters';

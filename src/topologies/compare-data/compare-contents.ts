@@ -8,8 +8,8 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { type ConnectedServer, queryInfo, scanKeys } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
-import { type FunctionLibraries, listSearchIndexes, readLibraries } from './beside-keys';
 import { createKeyComparer } from './compare-keys';
+import { type FunctionLibraries, listSearchIndexes, readLibraries } from './non-key-data';
 
 /**
  * Whether two servers have the same keys in all databases, with the same values and expiry times, the same functions, and

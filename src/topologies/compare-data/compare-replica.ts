@@ -8,8 +8,8 @@ import type { ServerAccess } from '../../core/monitor/roles';
 import { type ConnectedServer, queryInfo, runInDatabase, scanKeys, tryInDatabase } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { readLibraries } from './beside-keys';
 import { createKeyComparer, type KeyComparer, type KeyVerdict } from './compare-keys';
+import { readLibraries } from './non-key-data';
 
 export type ReplicaComparison =
   | { readonly kind: 'same' }

@@ -16,7 +16,7 @@ import { specProblems } from '../../core/model/validate-spec';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readSettings } from '../nodes/server-settings';
 import { settleAll } from '../nodes/wait';
-import { readBaselineSettings } from '../servers/hand-made';
+import { readBaselineSettings } from '../servers/manual-changes';
 
 export interface ExportedSpec {
   readonly spec: Spec;

@@ -33,7 +33,7 @@ import {
   mayStayFull,
   replicationUser,
 } from './readiness';
-import { describeUnqueriedRisks, unredirectedReplicaRemarks } from './unaccounted';
+import { describeUnqueriedRisks, unredirectedReplicaRemarks } from './unqueried-nodes';
 
 interface FailoverRoles<Node = FailoverNode> {
   /** Undefined if the master is lost. */

@@ -6,7 +6,7 @@ import { text } from '../../core/model/text';
 import { hostOf, refusesOurPassword, sentinelNodes } from '../../core/model/topology';
 import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import { settleAll } from '../nodes/wait';
-import { assertUnlocked, type SentinelClient, sentinelClients, uninformedSentinels } from './unaccounted';
+import { assertUnlocked, type SentinelClient, sentinelClients, uninformedSentinels } from './unqueried-nodes';
 
 interface ConnectedSentinels {
   readonly clients: readonly SentinelClient[];

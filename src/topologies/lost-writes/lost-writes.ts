@@ -1,13 +1,13 @@
 /** Lists the writes that a topology has lost, or is about to lose, by command and key. Values are never listed. */
 
-import { nodeNameFromId } from '../../core/activity/timeline-event';
+import { nodeNameFromId } from '../../core/activity/activity-event';
 import type { Application } from '../../core/application';
 import { readContainerFile } from '../../core/docker/files/files';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import type { Backup } from '../../core/model/backup';
 import { Failure } from '../../core/model/failure';
 import { backupNameOf } from '../../core/model/losses/data-loss';
-import type { ReplicatedWrite } from '../../core/model/losses/own-writes';
+import type { ReplicatedWrite } from '../../core/model/losses/unreplicated-writes';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

@@ -1,4 +1,4 @@
-import type { ReplicatedWrite } from '../../core/model/losses/own-writes';
+import type { ReplicatedWrite } from '../../core/model/losses/unreplicated-writes';
 import { type Text, text } from '../../core/model/text';
 import { shortKey } from '../compare-data/printable-bytes';
 

@@ -1,4 +1,4 @@
-import type { EngineAction } from '../../core/activity/timeline-event';
+import type { EngineAction } from '../../core/activity/activity-event';
 import type { Application } from '../../core/application';
 import type { ContainerCapability } from '../../core/model/capabilities';
 import { rethrowWithChanges } from '../../core/model/failure';
@@ -12,7 +12,7 @@ import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import { prepareEndOfPartition } from '../partition/restarted-masters';
 import { runOperation } from '../run-operation';
-import { resumeLeftoverSentinelPauses } from '../start-stop/left-behind';
+import { resumeLeftoverSentinelPauses } from '../start-stop/leftover-holds';
 import {
   killNodes,
   pauseNodes,

@@ -12,7 +12,7 @@ import { userAction } from '../../core/model/user-actions';
 import { resolvePausedNodeName, selectContainerNodes } from '../../core/select-node';
 import { findStoppedNodeWithRole } from '../newest-copy/read-member';
 import type { Proposal } from '../proposal';
-import { releaseLeftoverHolds, resumeLeftoverSentinelPauses } from '../start-stop/left-behind';
+import { releaseLeftoverHolds, resumeLeftoverSentinelPauses } from '../start-stop/leftover-holds';
 import { findStoppedNodeIds } from '../start-stop/lifecycle';
 import { makeTopologyPermanent } from '../temporary/keep-topology';
 import { describeTiltedSentinels } from '../verify/tilted-sentinels';

@@ -6,8 +6,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
-import { waitForSlowNodes } from './await-slow-nodes';
 import { NotYet, waitUntil } from './wait';
+import { waitForSlowNodes } from './wait-for-slow-nodes';
 
 const LOADING_TIMEOUT_MS = 1_800_000;
 

@@ -4,7 +4,7 @@ import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
 import { Failure, NOTHING_CHANGED } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
-import { countUnreplicatedWrites } from '../../core/model/losses/own-writes';
+import { countUnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
 import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

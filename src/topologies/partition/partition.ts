@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
 import type { ActivityEntry } from '../../core/model/activity-entry';
-import { countUnreplicatedWrites } from '../../core/model/losses/own-writes';
+import { countUnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
 import { joinNames } from '../../core/model/node-names';
 import { hasProcess } from '../../core/model/node-presence';
 import { isPartitioned } from '../../core/model/observed/partition';

@@ -31,7 +31,7 @@ import type { Task, Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import { findStoppedNodeIds, startNodes, stopAndRebuild } from '../start-stop/lifecycle';
 import { resumeSentinels } from '../start-stop/misled-sentinels';
-import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-return';
+import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-starter';
 import { confirmStarted } from '../verify/node-states';
 import { replacementOf, winnerFor } from './plan-heal';
 

@@ -3,7 +3,7 @@ import { readContainerFile } from '../../core/docker/files/files';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
 import { editContainerFile } from '../../core/docker/servers/start-server';
 import { isInSubnet, subnetAddresses } from '../../core/model/addresses/subnets';
-import { CLUSTER_FILE, configurationFile } from './left-nodes';
+import { CLUSTER_FILE, configurationFile } from './orphaned-nodes';
 
 /** A node, with or without a container of its own. */
 export interface NodeToAddress {

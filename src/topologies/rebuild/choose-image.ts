@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { ensureImage, readServerVersion } from '../servers/inspect-image';
 import { runningImage } from '../servers/running-image';
-import type { OrphanedNode } from './left-nodes';
+import type { OrphanedNode } from './orphaned-nodes';
 
 /** The images that a topology is known to run: first those of its containers, whose tags may have moved since. */
 export async function knownImages(

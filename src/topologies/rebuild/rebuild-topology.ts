@@ -27,7 +27,7 @@ import { ensureImage } from '../servers/inspect-image';
 import { issueCertificate } from '../tls/topology-certificates';
 import { chooseImageForData, chooseNodeImage, knownImages } from './choose-image';
 import { restartCreation } from './create-again';
-import { type OrphanedNode, readOrphanedNode, setSyncSnapshotAside } from './left-nodes';
+import { type OrphanedNode, readOrphanedNode, setSyncSnapshotAside } from './orphaned-nodes';
 import {
   ensureNetwork,
   type RebuildContext,

@@ -37,7 +37,7 @@ import { withBusSetting } from '../server-config/cluster-bus';
 import { serverCommand } from '../server-config/server-config';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { assignAddresses } from './assign-addresses';
-import type { OrphanedNode } from './left-nodes';
+import type { OrphanedNode } from './orphaned-nodes';
 
 type NodeToRecreate = OrphanedNode & { readonly labels: NodeLabels; readonly image: string };
 

@@ -25,7 +25,7 @@ import type { Task } from '../nodes/task';
 import { removeByLabel } from '../removal/remove-topology';
 import { ensureImage } from '../servers/inspect-image';
 import { knownImages } from './choose-image';
-import { type OrphanedNode, readOrphanedNode } from './left-nodes';
+import { type OrphanedNode, readOrphanedNode } from './orphaned-nodes';
 
 /**
  * The spec of a topology whose creation ended before its nodes were connected, if none of them has any data. Changes

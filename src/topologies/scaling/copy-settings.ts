@@ -4,7 +4,7 @@ import { parseServerFacts } from '../../core/model/parse/info';
 import { flatReplyToMap, moduleNames } from '../../core/model/parse/sentinel';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { listSearchIndexes } from '../compare-data/beside-keys';
+import { listSearchIndexes } from '../compare-data/non-key-data';
 import { readRemonitorCommands } from '../create/configure-sentinels';
 import { queryInfo } from '../nodes/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';

@@ -6,14 +6,14 @@ import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
-import { functionLoadCommands, listLibraries, readLibraries } from '../compare-data/beside-keys';
+import { functionLoadCommands, listLibraries, readLibraries } from '../compare-data/non-key-data';
 import { waitForLinkUp } from '../create/configure-replication';
 import { waitForClusterAgreement } from '../create/form-cluster';
 import { replyField, replyItems } from '../nodes/keyspace';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { functionsNotCopiedFailure } from '../slots/carry-beside-keys';
-import { nonConflictingLibraries } from '../slots/plans/plan-carrying';
+import { functionsNotCopiedFailure } from '../slots/copy-non-key-data';
+import { nonConflictingLibraries } from '../slots/plans/plan-non-key-data';
 
 const MEET_TIMEOUT_MS = 60_000;
 

@@ -41,7 +41,7 @@ import {
 import { wrapServerError } from '../nodes/server-errors';
 import type { Task, Work } from '../nodes/task';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
-import { preserveNonKeyData } from '../slots/carry-beside-keys';
+import { preserveNonKeyData } from '../slots/copy-non-key-data';
 import { type MoveOptions, moveSlots } from '../slots/move-slots';
 import { copyCaKey } from '../tls/topology-certificates';
 import { checkTopology } from '../verify/verify-topology';

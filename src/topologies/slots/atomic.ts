@@ -9,7 +9,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { ConnectionLost, isLoading, ServerError } from '../../core/redis/reply';
 import { settleAll } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
-import { recopyNonKeyData } from './carry-beside-keys';
+import { recopyNonKeyData } from './copy-non-key-data';
 import { type CountedMove, countKeysInSlots, totalKeysOf } from './count-keys';
 import { HandoverGuard, listMigrationJobs, PauseRefused, withWritesPaused } from './handover-guard';
 import { KeysMissing, readRemovalCounters } from './key-ledger';

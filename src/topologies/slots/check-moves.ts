@@ -5,17 +5,17 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { listSearchIndexes } from '../compare-data/beside-keys';
+import { listSearchIndexes } from '../compare-data/non-key-data';
 import { failWith } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import { assertAcceptWrites, probeWriteRefusal } from './accepts-writes';
-import { copyNonKeyData, planNonKeyDataCopy, preserveNonKeyData } from './carry-beside-keys';
+import { copyNonKeyData, planNonKeyDataCopy, preserveNonKeyData } from './copy-non-key-data';
 import { type CountedMove, countKeysOfMoves } from './count-keys';
 import type { MigrationContext } from './migrate';
 import { checkWithMigrationNodes, type MigrationNodes, toNamedConnection } from './migration-node';
 import { MigrationMemoryGuard } from './migration-room';
 import { type ChosenMethod, chooseMoveMethod, dropsRejectedKeys } from './plans/migration-method';
-import { NON_KEY_DATA_LOSS_ADVICE, type NonKeyDataPlan } from './plans/plan-carrying';
+import { NON_KEY_DATA_LOSS_ADVICE, type NonKeyDataPlan } from './plans/plan-non-key-data';
 import { describeCompactionRuleLoss, RULE_LOSS_ADVICE } from './time-series-rules';
 
 /** Checks that slots can move without a loss, and moves none. @throws LossRefused, Failure, Cancelled */

@@ -13,8 +13,8 @@ import {
   type SendBatch,
 } from '../backup/restore/eviction-protection';
 import { forEachLimit, settleAll } from '../nodes/wait';
-import { recopyNonKeyData } from './carry-beside-keys';
 import { SlotTakeover } from './close-slots';
+import { recopyNonKeyData } from './copy-non-key-data';
 import { type CountedMove, countKeysInSlots } from './count-keys';
 import { waitForGossip } from './late-gossip';
 import { listSlotKeys } from './list-keys';

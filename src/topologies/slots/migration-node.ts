@@ -9,7 +9,7 @@ import { hostOf, masterOf, observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
-import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/questions';
+import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/read-only-commands';
 import {
   type BytesReply,
   ConnectionLost,

@@ -5,18 +5,18 @@ import { countSlots } from '../../core/model/slot-ranges';
 import type { MigrationMethod, MigrationResult, SlotMove } from '../../core/model/slots/migration-progress';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
-import { waitForSlowNodes } from '../nodes/await-slow-nodes';
 import { findSearchProblems } from '../nodes/modules';
+import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
 import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
-import { planNonKeyDataCopy, recopyNonKeyData, waitForIndexes } from './carry-beside-keys';
 import { chooseSafeMethod, prepareMoves } from './check-moves';
+import { planNonKeyDataCopy, recopyNonKeyData, waitForIndexes } from './copy-non-key-data';
 import { type CountedMove, countKeysOfMoves, totalKeysOf } from './count-keys';
 import { moveKeyByKey } from './key-by-key';
 import { type MigrationContext, runMigration } from './migrate';
 import { ownerLookupViaMonitor } from './migration-node';
 import { movesProblem } from './plans/moves';
-import type { NonKeyDataPlan } from './plans/plan-carrying';
+import type { NonKeyDataPlan } from './plans/plan-non-key-data';
 
 /** The default limit for how long one call may block a source. */
 export const DEFAULT_BLOCK_BUDGET_MS = 20;

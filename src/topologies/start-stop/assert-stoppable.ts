@@ -11,7 +11,7 @@ import { isServerRequestError } from '../nodes/server-errors';
 import { describeStrandedKeyLoss } from '../nodes/stranded-keys';
 import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { saveUnpaused } from './quiet-server';
+import { saveUnpaused } from './stopping-server';
 
 /**
  * Refuses what no precaution can make safe, before the first of several servers is stopped.

@@ -6,7 +6,7 @@ import { topologiesWithNodes } from '../newest-copy/find-shards';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import type { StartNodesOptions } from './prepare-starts';
-import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-return';
+import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-starter';
 
 /** Starts, unpauses or reconnects the containers of some nodes. A paused one may have been ended meanwhile. */
 type StartContainers = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;

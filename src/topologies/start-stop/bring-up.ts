@@ -30,7 +30,7 @@ import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { beyondRepairFailure } from '../rebuild/rebuild-topology';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
-import { undoLeftoverChanges } from '../temporary-changes/undo-left-changes';
+import { undoLeftoverChanges } from '../temporary-changes/undo-leftover-changes';
 import { confirmStarted } from '../verify/node-states';
 import { checkContainersRunning, checkTopology, verifyRunningNodes } from '../verify/verify-topology';
 import { startNodes, stopAndRebuild } from './lifecycle';

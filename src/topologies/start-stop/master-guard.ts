@@ -31,7 +31,7 @@ import { failureDetectionMs, knowsOpenSlots } from '../nodes/succession';
 import { NotYet, settleAll, waitUntil, waitWithProgress } from '../nodes/wait';
 import type { MasterStateAtStop } from './confirm-data';
 import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
-import { StoppingServer } from './quiet-server';
+import { StoppingServer } from './stopping-server';
 
 /**
  * How long replicas may take to catch up while clients write. The short timeout applies if the master comes back, the

@@ -11,7 +11,7 @@ import { settleAll } from '../nodes/wait';
 import { assertStoppable } from './assert-stoppable';
 import { verifyDataAfterRestart } from './confirm-data';
 import { MasterGuard, type TakeDownPolicy } from './master-guard';
-import { saveUnpaused } from './quiet-server';
+import { saveUnpaused } from './stopping-server';
 
 /** The caller's actions on the container. */
 interface TakeDownSteps {

@@ -22,7 +22,7 @@ import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { confirmKilled } from '../verify/node-states';
 import { endIsolation, isolateContainer } from './isolation';
-import { saveUnpaused } from './quiet-server';
+import { saveUnpaused } from './stopping-server';
 
 /** A paused node, and the running master of its shard. */
 export interface PausedNodeTask extends Task, NodeInTopology {

@@ -6,7 +6,7 @@ import { URI } from 'vscode-uri';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { checkEncoding, decodeText } from '../../core/model/util/decode-text';
-import { hashFileUri } from './file-mark';
+import { hashFileUri } from './file-uri-hash';
 import {
   checkFileSize,
   type JsonFileFormat,

@@ -31,8 +31,8 @@ import { joinNames, localize, t } from '../core/localize';
 import { inputFilesOf } from '../core/next-starts';
 import type { Offer } from '../core/notice';
 import { runCommand } from '../core/run-command';
-import { rangeOf } from './marks';
 import { closePatchPreview, showPatchPreview } from './patch-preview';
+import { rangeOf } from './problem-markers';
 
 const FIX_FILES_COMMAND = 'redisTopologyLab.fixFiles';
 

@@ -1,4 +1,4 @@
-import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
+import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
 import { cellText, renderPart, type SectionPart } from '../../core/document';
 import { Failure, onFailure } from '../../core/model/failure';
 import { text } from '../../core/model/text';

@@ -1,6 +1,6 @@
+import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
+import type { ActivityLogs } from '../../core/activity/activity-logs';
 import type { MigrationRegistry } from '../../core/activity/running-migrations';
-import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
-import type { ActivityLogs } from '../../core/activity/timelines';
 import { describeWithCause } from '../../core/model/failure';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { NextStartSummary } from '../../core/model/observed/next-start';

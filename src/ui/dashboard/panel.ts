@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import * as vscode from 'vscode';
 import { l10n } from 'vscode';
 import { pageHtml } from '../../../webview-ui/shell';
-import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
+import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { summarizeNextStart } from '../../core/model/observed/next-start';
@@ -27,8 +27,8 @@ import { t } from '../core/localize';
 import type { Offer } from '../core/notice';
 import { DashboardDrill } from '../drills/shown-drill';
 import { stepStatuses } from '../learn/step-statuses';
-import { UpdateThrottle } from './pace';
 import { type PageDataSources, PageFeed } from './page-feed';
+import { UpdateThrottle } from './update-throttle';
 
 /** The keys in the workspace's storage. */
 const AS_TABLE_KEY = 'dashboard.asTable';

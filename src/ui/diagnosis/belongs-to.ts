@@ -1,7 +1,7 @@
 import { describeMembers } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { identifyingContainersOf } from '../../diagnosis/discovery/name-members';
+import { identifyingContainersOf } from '../../diagnosis/discovery/explicit-groups';
 import type { CommandHandler } from '../core/command-context';
 import { pickTopology } from '../core/dialogs/pick';
 import { quickPick } from '../core/dialogs/quick-pick';

@@ -20,7 +20,7 @@ import { prepareRepair } from '../../diagnosis/repair/prepare-repair';
 import { planRepairs, previewChosenPlan, type RepairRequest } from '../../diagnosis/repair/preview-repairs';
 import { proposeRepair } from '../../diagnosis/repair/propose-repair';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
-import { manualAdviceOf } from '../../diagnosis/repair-plans/by-hand';
+import { manualAdviceOf } from '../../diagnosis/repair-plans/manual-steps';
 import type {
   KeyConflict,
   KeyConflictChoice,

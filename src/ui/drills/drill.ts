@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { env, window, workspace } from 'vscode';
-import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/timeline';
+import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
 import { type ReportDocument, renderMarkdown } from '../../core/document';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import { assertActionPossible } from '../../core/model/conditions';

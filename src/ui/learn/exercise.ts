@@ -19,7 +19,7 @@ import {
 } from '../../learn/exercises/results';
 import { doExerciseStep } from '../../learn/exercises/runner/runner';
 import { tearDownTopology } from '../../topologies/create/create';
-import { hashFileUri } from '../../topologies/topology-file/file-mark';
+import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import { fileNameOf } from '../../topologies/topology-file/topology-file-name';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { askInDialog, assertTrusted, runWithProgress } from '../core/dialogs/confirm';

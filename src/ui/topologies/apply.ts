@@ -21,7 +21,7 @@ import { type ApplyRequest, specOfClone } from '../../topologies/apply/wanted-sp
 import { proposeClone } from '../../topologies/clone/propose-clone';
 import { currentSpecOf } from '../../topologies/export/current-spec';
 import { queryTopology } from '../../topologies/find-topologies';
-import { hashFileUri } from '../../topologies/topology-file/file-mark';
+import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import { parseSpecFromFile } from '../../topologies/topology-file/topology-file';
 import { isTopologyFile, TOPOLOGY_FILE_GLOB } from '../../topologies/topology-file/topology-file-name';
 import type { CommandContext, CommandHandler } from '../core/command-context';

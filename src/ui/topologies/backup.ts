@@ -38,7 +38,7 @@ import { joinNames, localize, t } from '../core/localize';
 import { selectedFirst, selectedRow } from '../core/tree/selection';
 import { backupIdsOf } from '../core/tree/top-rows';
 import { compareAndRestore } from './compare-backup';
-import { queryLoaded } from './loaded';
+import { queryLoaded } from './query-loaded';
 
 /** Saves a topology's current data under a name. */
 export const backUpCommand: CommandHandler = async (baseContext, args) => {

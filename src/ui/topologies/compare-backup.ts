@@ -27,7 +27,7 @@ import type { CommandContext } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { localize, t } from '../core/localize';
-import { queryLoaded } from './loaded';
+import { queryLoaded } from './query-loaded';
 
 /** The limit for each kind of difference. VS Code takes seconds to show a list that is much longer. */
 const MAX_LISTED_KEYS = 2000;

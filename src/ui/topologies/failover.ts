@@ -24,7 +24,7 @@ import { pickTopology } from '../core/dialogs/pick';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { isSelectedInTree, selectedFirst } from '../core/tree/selection';
-import { queryLoaded } from './loaded';
+import { queryLoaded } from './query-loaded';
 
 /**
  * Fails over to a replica; invoked on a topology, a master or a replica. If the master is lost, it offers to promote a

@@ -12,7 +12,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { MoveForm } from '../../protocol';
-import { waitForSlowNodes } from '../../topologies/nodes/await-slow-nodes';
+import { waitForSlowNodes } from '../../topologies/nodes/wait-for-slow-nodes';
 import {
   finishOpenMigration,
   proposeMoves,
@@ -29,7 +29,7 @@ import { chooseMigration, pickTopology } from '../core/dialogs/pick';
 import { t } from '../core/localize';
 import { FailedAfterAnswers, runCommand } from '../core/run-command';
 import { isSelectedInTree } from '../core/tree/selection';
-import { queryLoaded } from './loaded';
+import { queryLoaded } from './query-loaded';
 
 /**
  * Creates a command that opens a form in the dashboard, where the user sees the plan before anything moves. If invoked

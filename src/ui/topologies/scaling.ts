@@ -29,8 +29,8 @@ import { withNotificationProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, localizeAll, t } from '../core/localize';
 import { isSelectedInTree, selectedFirst, selectedRow } from '../core/tree/selection';
-import { queryLoaded } from './loaded';
 import { rebalanceAfterAddingShard, runResumable } from './migration';
+import { queryLoaded } from './query-loaded';
 import { askForReplica, askForShard } from './wizard/addition';
 
 export const addReplicaCommand: CommandHandler = async (baseContext, args) => {

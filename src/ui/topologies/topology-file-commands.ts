@@ -20,7 +20,7 @@ import { waitForPorts } from '../../topologies/create/published-ports';
 import { specWithRunningSettings } from '../../topologies/export/export';
 import { queryTopology } from '../../topologies/find-topologies';
 import { proposeActionOnNodes } from '../../topologies/node-actions/propose-node-action';
-import { hashFileUri } from '../../topologies/topology-file/file-mark';
+import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import {
   formatTopologyFile,
   type ParsedTopologyFile,

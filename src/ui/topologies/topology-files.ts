@@ -15,7 +15,7 @@ import { Failure } from '../../core/model/failure';
 import { topologyOfFile } from '../../core/monitor/known-topologies';
 import type { EngineSessions } from '../../core/sessions/engine-sessions';
 import { EXERCISE_GLOB, isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
-import { hashFileUri } from '../../topologies/topology-file/file-mark';
+import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import type { JsonFileFormat } from '../../topologies/topology-file/topology-file';
 import {
   isTopologyFile,

@@ -1,4 +1,4 @@
-import { checkLeftoverChanges } from '../../topologies/temporary-changes/check-left-changes';
+import { checkLeftoverChanges } from '../../topologies/temporary-changes/check-leftover-changes';
 import type { CommandContext } from '../core/command-context';
 
 /** The time of this window's last attempt, by topology id, in ms. */

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ActivityLogs } from '../../../src/core/activity/timelines';
+import { ActivityLogs } from '../../../src/core/activity/activity-logs';
 import { resolveEndpoint } from '../../../src/core/docker/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import { ReplicationHistory } from '../../../src/core/monitor/history/history-recorder';

@@ -1,7 +1,7 @@
 // @module-tag docker
 // redis-cli shows that each project works. Then `repair --write` must find nothing to change in it.
 import { expect, vi } from 'vitest';
-import type { LintJson } from '../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../src/compose/lint/lint-json';
 import { cli } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { forRelease, testRows } from '../../fixtures/variants';

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { LintJson } from '../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../src/compose/lint/lint-json';
 import { type RunResult, tryRun } from '../../lab/run';
 import { type Checkout, folderOf, hashOf, withCopy } from './checkout';
 import { describeTruth, type Truth, type TruthOptions, truthOf, truthOfChanged } from './truths';

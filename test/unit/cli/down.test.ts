@@ -4,7 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Uri } from 'vscode';
 import { URI } from 'vscode-uri';
-import { hashFileUri } from '../../../src/topologies/topology-file/file-mark';
+import { hashFileUri } from '../../../src/topologies/topology-file/file-uri-hash';
 import { loadTopologyFile } from '../../../src/topologies/topology-file/load-topology-file';
 
 const folder = mkdtempSync(join(tmpdir(), 'down-'));

@@ -1,9 +1,9 @@
 import { widthOf } from '../../rendering/measure';
+import { findRunAt } from '../labels';
 import type { SlotRun } from '../owners';
 import { readPalette, themeRevision } from '../tints';
 import { ribbonView } from '../view';
 import type { SlotWindow } from '../window';
-import { findRunAt } from '../words';
 import { heatScaleOf, type SlotMetricValues } from './metric';
 
 const HEIGHT = 24;

@@ -1,8 +1,8 @@
 import { formatPercent, t } from '../../l10n';
 import { type Child, el } from '../../rendering/elements';
+import { describeSlotOwner, findRunAt } from '../labels';
 import type { SlotRun } from '../owners';
 import { showSlots } from '../view';
-import { describeSlotOwner, findRunAt } from '../words';
 import { formatMetricValue, modeLabel, type SlotMetricValues } from './metric';
 
 /** A slot with less than this share of the total does not stand out. */

@@ -2,7 +2,7 @@ import { deniesUsAccess, writeErrorCode } from '../answers/refusals';
 import { isMasterReportedByPeer, ownSlots, reportsClusterDown, slotsReportedByPeer } from '../cluster-facts';
 import { describeExerciseProgress, isBeingWired } from '../exercise-steps';
 import { shortNameList } from '../node-names';
-import { mayNodeRunOutsideEngine } from '../rules/address-place';
+import { mayNodeRunOutsideEngine } from '../rules/address-kind';
 import { type Finding, repairableFindings, rootCausesIn } from '../rules/rule';
 import { describeFindingGroup, groupSimilarFindings } from '../rules/symptoms';
 import { countSlots, formatSlots } from '../slot-ranges';

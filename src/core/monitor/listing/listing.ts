@@ -27,13 +27,13 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { readDrillRecord } from '../../stored/drill-record';
 import { LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
+import { CoalescingQueue } from '../coalescing-queue';
 import type { MonitorContext } from '../monitor-context';
-import { CoalescingQueue } from '../turns';
 import { AppliedCopies } from './applied-copies';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
 import { readExercises } from './exercise-records';
-import { KnownResources } from './known-remains';
+import { KnownResources } from './known-resources';
 import { topologiesFromLabels } from './topologies-from-labels';
 import { WorkInProgress } from './work-in-progress';
 

@@ -13,7 +13,7 @@ import type {
 import { nodeCount, type Shape, type Spec } from '../../model/spec';
 import type { NodeLabels, TopologyLabels } from '../../stored/labels';
 import { toMissingNode } from '../../stored/node-volumes';
-import type { MissingResources } from './known-remains';
+import type { MissingResources } from './known-resources';
 
 type LabeledRow = ContainerRow & { readonly labels: NodeLabels };
 

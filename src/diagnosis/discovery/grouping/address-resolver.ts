@@ -1,7 +1,7 @@
 import { isHostAlias, isIpAddress, isLocalhost } from '../../../core/model/addresses/addresses';
 import type { ServerAddress } from '../../../core/model/addresses/server-url';
 import { composeProjectOf, composeServiceOf } from '../../../core/model/compose-labels';
-import { areInSameProject, shareNetwork } from './compose';
+import { areInSameProject, shareNetwork } from './container-proximity';
 import {
   type AddressObservation,
   type ContainerObservation,
@@ -10,7 +10,7 @@ import {
   networkNamespaceOf,
   replicationStateOf,
   type ServerObservation,
-} from './sighting';
+} from './server-observation';
 
 /** Finds the server behind an address. The result depends on who uses the address. */
 export class AddressResolver {

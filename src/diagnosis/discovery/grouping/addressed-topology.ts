@@ -12,7 +12,7 @@ import type {
 import { sourceCan } from '../../../core/model/sources';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ServerGroup } from './group-servers';
-import { type AddressObservation, serverIdsIn } from './sighting';
+import { type AddressObservation, serverIdsIn } from './server-observation';
 
 interface SurveyedTopologyInfo
   extends Pick<TopologySnapshot, 'id' | 'name' | 'origin' | 'maybeSentinels' | 'sharedAddresses'> {

@@ -11,7 +11,7 @@ import { memoizeByObject } from '../../../core/model/util/collections';
 import { inferHostAddresses } from './address-resolver';
 import type { MissingPeer, ServerGroup } from './group-servers';
 import { formatPeerAddress } from './peer-finder';
-import { type ContainerObservation, hostPortLeadingTo, networkNamespaceOf } from './sighting';
+import { type ContainerObservation, hostPortLeadingTo, networkNamespaceOf } from './server-observation';
 
 interface DiscoveryContext {
   readonly engine: string;

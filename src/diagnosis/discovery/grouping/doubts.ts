@@ -1,10 +1,10 @@
 import { shareReplicationHistory } from '../../../core/model/copies/compare-replies';
 import type { GroupingDoubt } from '../../../core/model/snapshot';
 import { onlyItem } from '../../../core/model/util/collections';
-import { areInSameProject, shareNetwork } from './compose';
+import { areInSameProject, shareNetwork } from './container-proximity';
 import type { ServerGroup } from './group-servers';
-import { hasReplicaName, isLoneClusterNode, nameStemOf } from './intent';
-import { type ContainerObservation, replicationStateOf } from './sighting';
+import { hasReplicaName, isLoneClusterNode, nameStemOf } from './intended-peers';
+import { type ContainerObservation, replicationStateOf } from './server-observation';
 
 /**
  * Whether a group may be a fragment, and which containers may be the rest. The evidence is too weak to merge them, but

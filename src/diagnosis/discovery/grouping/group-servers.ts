@@ -3,7 +3,7 @@ import { composeProjectOf } from '../../../core/model/compose-labels';
 import { shareReplicationHistory } from '../../../core/model/copies/compare-replies';
 import { getOrCreate, onlyItem } from '../../../core/model/util/collections';
 import { AddressResolver, hostToDial } from './address-resolver';
-import { areInSameProject, areNeighbors } from './compose';
+import { areInSameProject, areNeighbors } from './container-proximity';
 import { DisjointSets } from './disjoint-sets';
 import {
   areMissingSamePeer,
@@ -19,7 +19,7 @@ import {
   hasReplicaName,
   isFormerPort,
   type MissingPeerMention,
-} from './intent';
+} from './intended-peers';
 import { formatPeerAddress, PeerFinder } from './peer-finder';
 import { type PeerReference, peerReferencesIn, sentinelMentionsIn } from './peer-references';
 import { findDuplicates, withoutUnrelated } from './same-server';
@@ -30,7 +30,7 @@ import {
   networkNamespaceOf,
   replicationStateOf,
   type ServerObservation,
-} from './sighting';
+} from './server-observation';
 
 /** A peer that nodes mention, but that matches no observation. */
 export interface MissingPeer extends Pick<PeerReference, 'ip' | 'port' | 'hostname' | 'id' | 'gone'> {

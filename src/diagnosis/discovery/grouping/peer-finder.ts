@@ -1,7 +1,7 @@
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { getOrCreate, onlyItem } from '../../../core/model/util/collections';
 import type { AddressResolver } from './address-resolver';
-import { areNeighbors } from './compose';
+import { areNeighbors } from './container-proximity';
 import { type PeerReference, peerReferencesIn } from './peer-references';
 import {
   type ContainerObservation,
@@ -9,7 +9,7 @@ import {
   listensOn,
   replicationStateOf,
   type ServerObservation,
-} from './sighting';
+} from './server-observation';
 
 export const formatPeerAddress = ({ ip, port }: Pick<PeerReference, 'ip' | 'port'>): string =>
   `${ip}:${port}`;

@@ -1,5 +1,5 @@
 import type { SentinelView } from '../../../core/model/snapshot';
-import type { LiveAnswer } from './sighting';
+import type { LiveAnswer } from './server-observation';
 
 /** How one node refers to another. */
 export interface PeerReference {

@@ -5,7 +5,7 @@ import {
   type LiveAnswer,
   replicationStateOf,
   type ServerObservation,
-} from './sighting';
+} from './server-observation';
 
 /**
  * Equal run ids are one server.

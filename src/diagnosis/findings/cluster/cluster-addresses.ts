@@ -1,7 +1,7 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import { ownSlots, peersById, selfPeer } from '../../../core/model/cluster-facts';
 import type { MisannouncedEvidence } from '../../../core/model/observed/evidence';
-import { classifyAddress } from '../../../core/model/rules/address-place';
+import { classifyAddress } from '../../../core/model/rules/address-kind';
 import { evidenceLine, idsOf, observationLine, oncePerSnapshot } from '../../../core/model/rules/rule';
 import {
   SYMPTOMS_OF_DISCONNECTED_CLUSTER,

@@ -25,7 +25,7 @@ import {
   sharedRemedy,
   unreachedNodes,
 } from '../../links/check-link';
-import { LINK_INPUTS } from '../../links/ends';
+import { LINK_INPUTS } from '../../links/link-ends';
 import { joinRemedy } from '../../links/route';
 import { mostCommonNetwork, networksOf, shareNoNetwork } from '../../networks';
 import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';

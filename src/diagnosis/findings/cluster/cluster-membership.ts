@@ -1,7 +1,7 @@
 import { deniesUsAccess } from '../../../core/model/answers/refusals';
 import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { joinNames } from '../../../core/model/node-names';
-import { mayRunOutsideEngine } from '../../../core/model/rules/address-place';
+import { mayRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
   bringBackRemedy,
   evidenceLine,
@@ -26,7 +26,7 @@ import {
   peerLine,
   peerLinesAbout,
 } from '../../cluster-views';
-import { settingLine, settingValueOf } from '../../links/ends';
+import { settingLine, settingValueOf } from '../../links/link-ends';
 import { sortedClusterMembersIn } from '../../repair-plans/cluster';
 import { isNeverCreated } from '../../repair-plans/create-cluster';
 import { replicasIn } from '../../roles';

@@ -5,7 +5,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { containerStatusOf, processFactsOf } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
-import { boundAddresses, settingLine, settingValueOf } from '../../links/ends';
+import { boundAddresses, settingLine, settingValueOf } from '../../links/link-ends';
 import {
   CRASH_MESSAGE,
   DAMAGED_AOF_MESSAGE,

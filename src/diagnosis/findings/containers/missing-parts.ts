@@ -4,7 +4,7 @@ import { type FindingRule, observationLine } from '../../../core/model/rules/rul
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
-import { labCommandLine, shellAccessOf } from '../../repair-plans/by-hand';
+import { labCommandLine, shellAccessOf } from '../../repair-plans/manual-steps';
 import { defineRule, quoteFirstFew } from '../define-rule';
 
 /**

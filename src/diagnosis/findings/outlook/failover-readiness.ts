@@ -8,8 +8,8 @@ import { text } from '../../../core/model/text';
 import { dataNodes, hasChosenNodes } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { clusterMembersIn } from '../../cluster-views';
-import { LINK_INPUTS } from '../../links/ends';
 import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { LINK_INPUTS } from '../../links/link-ends';
 import { shardsIn } from '../../roles';
 import { WHY_MAJORITY_MATTERS } from '../cluster/cluster-membership';
 import {

@@ -9,7 +9,7 @@ import { mastersOf, nodeAddressOf, observedRole } from '../../../core/model/topo
 import { type UserAction, userAction } from '../../../core/model/user-actions';
 import { REWRITE_COMMAND } from '../../../topologies/nodes/commands';
 import { describeUndoRisk, fetchPasswordLine, podClientLine } from '../../kubernetes/kubectl-lines';
-import { cliProgramOf, LOGIN_PROMPT_LINE, passwordPromptLine } from '../../repair-plans/by-hand';
+import { cliProgramOf, LOGIN_PROMPT_LINE, passwordPromptLine } from '../../repair-plans/manual-steps';
 import { planRepair } from '../../repair-plans/plan-repair';
 import type { RepairPlan } from '../../repair-plans/repair-plan';
 import { PASSWORD_PLACEHOLDER, type RepairStep } from '../../repair-plans/repair-step';

@@ -4,7 +4,7 @@ import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { isNodeHostname } from '../../links/ends';
+import { isNodeHostname } from '../../links/link-ends';
 import { replicasIn, shardsIn } from '../../roles';
 import { defineRule } from '../define-rule';
 import { knownSentinelCount, monitoringSentinelsIn } from '../sentinel/sentinel-views';

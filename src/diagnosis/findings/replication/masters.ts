@@ -4,7 +4,7 @@ import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
 import { isBeingChecked, isBeingDemoted, isNotResponding } from '../../../core/model/health/node-health';
 import { joinFirstNames, joinNames } from '../../../core/model/node-names';
-import { classifyAddress, mayNodeRunOutsideEngine } from '../../../core/model/rules/address-place';
+import { classifyAddress, mayNodeRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
   bringBackRemedy,
   evidenceLine,
@@ -25,8 +25,8 @@ import {
 import { groupBy } from '../../../core/model/util/collections';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
-import { boundAddresses, LINK_INPUTS } from '../../links/ends';
 import { isInProtectedMode } from '../../links/handshake';
+import { boundAddresses, LINK_INPUTS } from '../../links/link-ends';
 import { reachableMasterRef } from '../../repair-plans/repair-plan';
 import { mastersIn, replicasIn, soleMasterOf } from '../../roles';
 import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';

@@ -3,7 +3,7 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { seesAllDataNodesDown } from '../../../core/model/answers/peer-reports';
 import { joinFirstNames } from '../../../core/model/node-names';
-import { classifyAddress } from '../../../core/model/rules/address-place';
+import { classifyAddress } from '../../../core/model/rules/address-kind';
 import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
@@ -20,7 +20,7 @@ import {
 } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { clusterSizeLine } from '../../cluster-views';
-import { isOwnHost, LINK_INPUTS, type LinkMismatch } from '../../links/ends';
+import { isOwnHost, LINK_INPUTS, type LinkMismatch } from '../../links/link-ends';
 import { bindMismatch, portMismatch } from '../../links/route';
 import { describeNetworks, mostCommonNetwork, shareNoNetwork } from '../../networks';
 import { sortedClusterMembersIn } from '../../repair-plans/cluster';

@@ -1,11 +1,11 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { joinFirstNames } from '../../../core/model/node-names';
-import { classifyAddress } from '../../../core/model/rules/address-place';
+import { classifyAddress } from '../../../core/model/rules/address-kind';
 import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isNodeAt, masterOf, observedRole } from '../../../core/model/topology';
-import { announcementOf, isOwnHost, settingLine, settingValueOf } from '../../links/ends';
+import { announcementOf, isOwnHost, settingLine, settingValueOf } from '../../links/link-ends';
 import { networksOf } from '../../networks';
 import { adviseRestart, withRecreationWarning } from '../../restart-advice';
 import { type ReplicaNode, replicasIn, sentinelsIn } from '../../roles';

@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { dataNodes, keyCountOf, observedRole } from '../../../core/model/topology';
 import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
-import { manualAdviceOf, manualCommandsOf, promotionSteps } from '../../repair-plans/by-hand';
+import { manualAdviceOf, manualCommandsOf, promotionSteps } from '../../repair-plans/manual-steps';
 import { type ManualStep, reachableMasterRef } from '../../repair-plans/repair-plan';
 import type { MatchRemedy } from '../define-rule';
 import { monitoringSentinelsIn } from '../sentinel/sentinel-views';

@@ -1,6 +1,6 @@
 import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { fullSyncState } from '../../../core/model/health/replica-progress';
-import { mayNodeRunOutsideEngine } from '../../../core/model/rules/address-place';
+import { mayNodeRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
   type EvidenceLine,
   evidenceLine,
@@ -27,7 +27,7 @@ import {
   LINK_INPUTS,
   type LinkMismatch,
   type NodeLink,
-} from '../../links/ends';
+} from '../../links/link-ends';
 import { joinRemedy } from '../../links/route';
 import { findKnownMessage, type KnownMessage, SYNC_MESSAGES } from '../../logs/known-messages';
 import { findUnresolvedNames, latestEntries } from '../../logs/log-causes';

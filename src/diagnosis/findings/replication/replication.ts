@@ -7,7 +7,7 @@ import { processFactsOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
-import { LINK_INPUTS } from '../../links/ends';
+import { LINK_INPUTS } from '../../links/link-ends';
 import { withRecreationWarning } from '../../restart-advice';
 import { mastersIn, type ReplicaNode, replicasIn, soleMasterOf } from '../../roles';
 import {

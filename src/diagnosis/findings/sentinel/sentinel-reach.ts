@@ -1,7 +1,7 @@
 import { hasDownFlag } from '../../../core/model/answers/peer-reports';
 import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { joinFirstNames } from '../../../core/model/node-names';
-import { classifyAddress } from '../../../core/model/rules/address-place';
+import { classifyAddress } from '../../../core/model/rules/address-kind';
 import {
   bringBackRemedy,
   evidenceLine,
@@ -32,7 +32,7 @@ import {
   type UnreachedNode,
   unreachedNodes,
 } from '../../links/check-link';
-import { announcementOf, isNodeHostname, LINK_INPUTS, type NodeLink } from '../../links/ends';
+import { announcementOf, isNodeHostname, LINK_INPUTS, type NodeLink } from '../../links/link-ends';
 import { UNRESOLVED_NAME_MESSAGE } from '../../logs/known-messages';
 import { findUnresolvedNames } from '../../logs/log-causes';
 import { shareNoNetwork } from '../../networks';

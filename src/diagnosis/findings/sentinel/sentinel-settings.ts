@@ -10,8 +10,8 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core
 import type { SentinelSpec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
-import type { LinkMismatch } from '../../links/ends';
 import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import type { LinkMismatch } from '../../links/link-ends';
 import { replicasIn, sentinelsIn } from '../../roles';
 import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
 import { shellCommandFor } from '../next-step';

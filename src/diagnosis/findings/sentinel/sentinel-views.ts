@@ -15,7 +15,7 @@ import { findNodeAt, hostOf, observedRole, onlyMaster } from '../../../core/mode
 import { groupBy } from '../../../core/model/util/collections';
 import { isBeforePromotion, sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
-import { LINK_INPUTS, type NodeLink } from '../../links/ends';
+import { LINK_INPUTS, type NodeLink } from '../../links/link-ends';
 import { mastersIn, replicasIn, type SentinelNode, sentinelsIn } from '../../roles';
 import { defineRule, type MatchDraft, onEachNode, onEachOf } from '../define-rule';
 import { adviseOnUnexplainedLink } from '../next-step';

@@ -3,7 +3,7 @@
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { hasDownFlag, peerReportsIn } from '../../../core/model/answers/peer-reports';
 import { joinFirstNames } from '../../../core/model/node-names';
-import { mayRunOutsideEngine } from '../../../core/model/rules/address-place';
+import { mayRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import type { Repair } from '../../../core/model/rules/remedy';
 import {
   bringBackRemedy,

@@ -7,7 +7,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { keyCountOf } from '../../../core/model/topology';
 import { kubectlExecLine } from '../../kubernetes/kubectl-lines';
-import { manualCommandsOf, sendStep } from '../../repair-plans/by-hand';
+import { manualCommandsOf, sendStep } from '../../repair-plans/manual-steps';
 import type { MatchRemedy } from '../define-rule';
 
 const rescuePodNameOf = ({ name }: PodFacts): string => `${name.slice(0, 56)}-rescue`;

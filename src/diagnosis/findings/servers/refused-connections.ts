@@ -6,8 +6,8 @@ import { replicasOfMasters, symptomsOfAbsence, symptomsOfRefusal } from '../../.
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { refusesOurPassword } from '../../../core/model/topology';
-import { settingLine, settingValueOf } from '../../links/ends';
 import { isInProtectedMode } from '../../links/handshake';
+import { settingLine, settingValueOf } from '../../links/link-ends';
 import { networksOf } from '../../networks';
 import { adviseRestart } from '../../restart-advice';
 import { combineMatches, defineRule, onEachNode, onNodesWhere, quoteFirstFew } from '../define-rule';

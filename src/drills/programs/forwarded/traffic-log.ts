@@ -3,7 +3,7 @@ import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags
 import { getOrCreate } from '../../../core/model/util/collections';
 import { faultSilences } from '../../faults/faults';
 import type { ForwardedCommand } from '../../forwarder/exchange';
-import { ClientBehaviorTracker } from '../client-options';
+import { ClientBehaviorTracker } from '../client-behavior';
 import { LockLog } from '../locks/lock-log';
 import type { PatternTracker } from '../work/pattern-trackers';
 import { SUBSCRIBE_KIND, WorkClassifier } from '../work/work-kinds';

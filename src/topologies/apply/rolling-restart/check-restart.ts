@@ -48,12 +48,6 @@ import {
   UNTESTED_CHANGE_MESSAGE,
   withTrialServer,
 } from '../../servers/trial-server';
-import {
-  planSettingsTransfers,
-  type SettingsTransfer,
-  transferRemarks,
-  withTransferredSettings,
-} from './carry-settings';
 import { findInterruptedMasters } from './hand-over';
 import { liveConfigReader } from './live-config';
 import { findRevertTarget } from './predecessor';
@@ -65,6 +59,12 @@ import {
   stoppedNodes,
 } from './restart-plan';
 import { type Rollout, waitUntilSettled } from './rollout';
+import {
+  planSettingsTransfers,
+  type SettingsTransfer,
+  transferRemarks,
+  withTransferredSettings,
+} from './transfer-settings';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on

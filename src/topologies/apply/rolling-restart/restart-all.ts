@@ -7,15 +7,15 @@ import type { Provisioner } from '../../../core/monitor/roles';
 import { removeUnwantedSnapshots } from '../../data-files/discard-sync-snapshots';
 import { releaseHolds, releaseHoldsAfterFailure } from '../../holds/release-holds';
 import { nodeHandles } from '../../nodes/node-handle';
-import { handOver } from './hand-over';
-import { readPredecessor } from './predecessor';
 import {
   countRejectedCommands,
   ReplicaComparer,
   ReplicaDiffers,
   ReplicaRejects,
   readLastRejection,
-} from './proven-copy';
+} from './compare-replicas';
+import { handOver } from './hand-over';
+import { readPredecessor } from './predecessor';
 import { restartNode } from './restart-node';
 import { nextRestartStep } from './restart-plan';
 import { type Rollout, waitUntilSettled } from './rollout';

@@ -36,10 +36,10 @@ import {
 import { imageIdOf, runningImage } from '../../servers/running-image';
 import { waitUntilLoaded } from '../../servers/temporary-server';
 import { DataNotLoaded } from '../../start-stop/confirm-data';
+import { countRejectedCommands, readLastRejection } from './compare-replicas';
 import { findRevertTarget, type Predecessor, readPredecessor, writePredecessor } from './predecessor';
-import { countRejectedCommands, readLastRejection } from './proven-copy';
-import { CONF_AFTER_FILE, CONF_BEFORE_FILE } from './put-back';
 import { type ReplacementOptions, replaceNode } from './replace-node';
+import { CONF_AFTER_FILE, CONF_BEFORE_FILE } from './restore-containers';
 import type { Rollout } from './rollout';
 
 interface NodeRestart extends Rollout<Provisioner> {

@@ -23,14 +23,14 @@ import { trialPurpose } from '../../servers/trial-server';
 import { DataNotLoaded } from '../../start-stop/confirm-data';
 import { startNodes } from '../../start-stop/lifecycle';
 import { checkTopology } from '../../verify/verify-topology';
-import { planSettingsTransfers, transferSettings } from './carry-settings';
 import { assertManaged, checkRestart } from './check-restart';
+import { ReplicaDiffers } from './compare-replicas';
 import { finishHandOver } from './hand-over';
-import { ReplicaDiffers } from './proven-copy';
-import { resolveInterruptedReplacements } from './put-back';
 import { ChangeRolledBack, type RestartAllResult, restartAll } from './restart-all';
 import { distinctTexts, type RestartCheck, stoppedNodes } from './restart-plan';
+import { resolveInterruptedReplacements } from './restore-containers';
 import { type Rollout, SETTLE_TIMEOUT_MS } from './rollout';
+import { planSettingsTransfers, transferSettings } from './transfer-settings';
 
 export interface RestartOutcome extends RestartAllResult {
   /** The data from before a change of the image. */

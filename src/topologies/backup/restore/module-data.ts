@@ -11,7 +11,7 @@ import { Failure } from '../../../core/model/failure';
 import { isKnownModule } from '../../../core/model/parse/beside-keys';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
-import { listSearchIndexes } from '../../compare-data/beside-keys';
+import { listSearchIndexes } from '../../compare-data/non-key-data';
 import { readDumpFileLocation } from '../../data-files/consistent-save';
 import { type ConnectedServer, deleteKeys, replyField, runIfKnown, runOnEachKey } from '../../nodes/keyspace';
 import type { Work } from '../../nodes/task';

@@ -5,7 +5,7 @@ import { Failure } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
-import { type FunctionLibraries, readLibraries } from '../../compare-data/beside-keys';
+import { type FunctionLibraries, readLibraries } from '../../compare-data/non-key-data';
 import { type ConnectedServer, runInDatabase, scanKeys, sum, tryInDatabase } from '../../nodes/keyspace';
 import {
   describeContainerMemoryShortage,

@@ -5,7 +5,7 @@ import { commandCounts } from '../../../core/model/parse/client-list';
 import { keyCountIn } from '../../../core/model/parse/info';
 import { refuseLoss } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
-import { type FunctionLibraries, readLibraries } from '../../compare-data/beside-keys';
+import { type FunctionLibraries, readLibraries } from '../../compare-data/non-key-data';
 import {
   type ConnectedServer,
   queryInfo,

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import { ActivityLogs } from '../../../../src/core/activity/timelines';
+import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { peersOf } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';

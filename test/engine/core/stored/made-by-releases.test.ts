@@ -16,7 +16,7 @@ import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { readTopology } from '../../../../src/topologies/find-topologies';
 import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 import { selectBackup } from '../../../../src/topologies/up/propose-restore';
-import { ActivityStorage } from '../../../../src/ui/dashboard/timeline-storage';
+import { ActivityStorage } from '../../../../src/ui/dashboard/activity-storage';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { pathOf } from '../../../fixtures/restore-path';
 import { forRelease, testRows } from '../../../fixtures/variants';

@@ -10,7 +10,7 @@ import { keyCountOf } from '../../../../src/core/model/topology';
 import { NoReply } from '../../../../src/core/redis/reply';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { setUpTopology } from '../../../../src/topologies/create/create';
-import { waitForSlowNodes } from '../../../../src/topologies/nodes/await-slow-nodes';
+import { waitForSlowNodes } from '../../../../src/topologies/nodes/wait-for-slow-nodes';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { rebalanceAfterAddingShard } from '../../../../src/ui/topologies/migration';
 import { AppFixture } from '../../../fixtures/app-fixture';

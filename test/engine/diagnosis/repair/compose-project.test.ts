@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { render } from '../../../../src/core/model/text';
-import { groupExplicitly } from '../../../../src/diagnosis/discovery/name-members';
+import { groupExplicitly } from '../../../../src/diagnosis/discovery/explicit-groups';
 import { planRepairs } from '../../../../src/diagnosis/repair/preview-repairs';
 import { type RepairOutcome, repairTopology } from '../../../../src/diagnosis/repair/repair';
 import { createEngineApplication } from '../../../../src/features';

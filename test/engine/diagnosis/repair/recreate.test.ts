@@ -1,7 +1,7 @@
 // @module-tag docker
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { observedRole } from '../../../../src/core/model/topology';
-import { StoppingServer } from '../../../../src/topologies/start-stop/quiet-server';
+import { StoppingServer } from '../../../../src/topologies/start-stop/stopping-server';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { Repairer } from '../../../fixtures/repairer';
 

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { longestWaitMs } from '../../../../src/drills/drill/drill-result';
-import { FaultVerifier } from '../../../../src/drills/drill/fault-witness';
+import { FaultVerifier } from '../../../../src/drills/drill/fault-verifier';
 import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
 import { EngineRelay } from '../../../fixtures/engine-relay';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { ActivityLogs } from '../../../../src/core/activity/timelines';
+import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import type { Application } from '../../../../src/core/application';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';

@@ -7,7 +7,7 @@ import { type ConsoleEntry, hasEntrySucceeded } from '../../../../src/learn/cons
 import { transcriptOf } from '../../../../src/learn/console/transcript';
 import { ConsoleSession } from '../../../../src/learn/console-session/session';
 import type { NodeNameByAlias } from '../../../../src/learn/paste/match-servers';
-import { INITIAL_PASTE_PROGRESS } from '../../../../src/learn/paste/paste-setting';
+import { INITIAL_PASTE_PROGRESS } from '../../../../src/learn/paste/paste-context';
 import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
 import { readPaste } from '../../../../src/learn/paste/read-paste';

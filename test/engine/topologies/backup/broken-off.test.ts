@@ -10,7 +10,7 @@ import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { backupVolumeName, totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
-import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
+import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-leftover-changes';
 import { heldContainers, savedVolumes } from '../../../fixtures/backup-remains';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { contents, everyKind, mastersOf, send } from './every-kind';

@@ -16,7 +16,7 @@ import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { type RestoreOutcome, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
+import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-leftover-changes';
 import { waitUntilReady } from '../../../../src/topologies/up/bring-up';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test, vi } from 'vitest';
-import { ActivityLogs } from '../../../../src/core/activity/timelines';
+import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { observedRole } from '../../../../src/core/model/topology';
 import { findCreatedTopology } from '../../../../src/core/monitor/known-topologies';

@@ -10,7 +10,7 @@ import type { NodeVolume } from '../../../../src/core/stored/node-volumes';
 import { decodeSnapshotHeader } from '../../../../src/topologies/data-files/decode-snapshot';
 import { discardSyncSnapshots } from '../../../../src/topologies/data-files/discard-sync-snapshots';
 import { EMPTY_SNAPSHOT } from '../../../../src/topologies/data-files/sync-snapshot';
-import { readOrphanedNode } from '../../../../src/topologies/rebuild/left-nodes';
+import { readOrphanedNode } from '../../../../src/topologies/rebuild/orphaned-nodes';
 import { killNodes, startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { planStarts } from '../../../../src/topologies/start-stop/prepare-starts';
 import { docker } from '../../../fixtures/docker-command';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
-import type { LintJson } from '../../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../../src/compose/lint/lint-json';
 import { type Result, runInProcess } from '../../../engine/cli/states/in-process';
 import { compose, server } from './project';
 

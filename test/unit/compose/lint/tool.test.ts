@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { lintTool } from '../../../../src/api/compose/lint-tool';
-import type { LintJson } from '../../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../../src/compose/lint/lint-json';
 import type { Application } from '../../../../src/core/application';
 import { silentLog } from '../../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/engine-events';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
 import { observed } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { ActivityEvent, ExplainSources } from '../../../../src/core/activity/activity-event';
 import { ChangeDetector } from '../../../../src/core/activity/change-detector';
 import { explainChoice, explainVotes } from '../../../../src/core/activity/sentinel-elections';
-import type { ActivityEvent, ExplainSources } from '../../../../src/core/activity/timeline-event';
 import type { NodeAnswer, SentinelReplica } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';

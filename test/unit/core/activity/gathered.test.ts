@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import type { ActivityEvent, EngineAction } from '../../../../src/core/activity/activity-event';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
-import type { ActivityEvent, EngineAction } from '../../../../src/core/activity/timeline-event';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { render, type Text, text } from '../../../../src/core/model/text';
 import { sortEntries } from '../../../../webview-ui/state/events';

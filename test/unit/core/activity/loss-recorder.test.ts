@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { MAX_ENTRY_AGE_MS } from '../../../../src/core/activity/timeline';
-import { ActivityLogs } from '../../../../src/core/activity/timelines';
+import { MAX_ENTRY_AGE_MS } from '../../../../src/core/activity/activity-log';
+import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import { silentLog } from '../../../../src/core/model/log';
 import type { DataLoss } from '../../../../src/core/model/losses/data-loss';
 import type { InterruptedDrill } from '../../../../src/core/model/observed/interrupted-drill';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import type { FailoverPart } from '../../../../src/core/activity/activity-event';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { lossEntry } from '../../../../src/core/activity/loss-entry';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
-import type { FailoverPart } from '../../../../src/core/activity/timeline-event';
 import { text } from '../../../../src/core/model/text';
 import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
 import { packRecords, unpackRecords } from '../../../../src/core/stored/records';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { ChangeDetector } from '../../../../src/core/activity/change-detector';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
 import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import type { ActivityEvent } from '../../../../src/core/activity/activity-event';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
-import type { ActivityEvent } from '../../../../src/core/activity/timeline-event';
 import { render, text } from '../../../../src/core/model/text';
 
 const event = (at: number, about: string, more: Partial<ActivityEvent>): ActivityEvent => ({

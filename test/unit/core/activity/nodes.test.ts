@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { ChangeDetector } from '../../../../src/core/activity/change-detector';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
 import type { NodeAnswer, NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';

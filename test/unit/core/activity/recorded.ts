@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { sentinelActivityEvent } from '../../../../src/core/activity/sentinel-events';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';

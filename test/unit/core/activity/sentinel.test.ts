@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { mainSteps } from '../../../../src/core/activity/main-steps';
 import {
   parseSentinelMessage,
   parseSwitchMaster,
   sentinelActivityEvent,
 } from '../../../../src/core/activity/sentinel-events';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
 import { render } from '../../../../src/core/model/text';
 import { observed } from '../../../fixtures/offline/observed';
 import { play, RECORDINGS, read, snapshotOf } from './recorded';

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import type { ActivityEvent } from '../../../../src/core/activity/activity-event';
 import {
   ActivityLog,
   eventsSince,
   MAX_ACTIVITY_ENTRIES,
   MAX_DRILLS,
   MAX_ENTRY_AGE_MS,
-} from '../../../../src/core/activity/timeline';
-import type { ActivityEvent } from '../../../../src/core/activity/timeline-event';
+} from '../../../../src/core/activity/activity-log';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import { intersectSlots, mergeSlotRanges, subtractSlots } from '../../../../src/core/model/slot-ranges';
 import { render, text } from '../../../../src/core/model/text';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import type { ActivityEvent, FailoverPart } from '../../../../src/core/activity/activity-event';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { engineActivityEvent } from '../../../../src/core/activity/engine-events';
-import { EventTimestamper } from '../../../../src/core/activity/log-times';
+import { EventTimestamper } from '../../../../src/core/activity/event-timestamper';
 import { ServerClock } from '../../../../src/core/activity/server-clock';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
-import type { ActivityEvent, FailoverPart } from '../../../../src/core/activity/timeline-event';
 import { resolvedTroubles } from '../../../../src/core/activity/troubles';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';

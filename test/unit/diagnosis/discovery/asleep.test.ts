@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/sighting';
-import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/identity';
+import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/server-observation';
+import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const grouped = (servers: readonly ContainerObservation[]) =>

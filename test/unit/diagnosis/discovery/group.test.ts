@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { groupServers, type ServerGroup } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/sighting';
+import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/server-observation';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 /** Names of each group's members, and the addresses of its missing. */

@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ContainerObservation, LiveAnswer } from '../../../../src/diagnosis/discovery/grouping/sighting';
+import type {
+  ContainerObservation,
+  LiveAnswer,
+} from '../../../../src/diagnosis/discovery/grouping/server-observation';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const grouped = (...servers: ContainerObservation[]): string[] =>

@@ -6,7 +6,7 @@ import {
   kindOfAnswer,
   type LiveAnswer,
   serverIdsIn,
-} from '../../../../src/diagnosis/discovery/grouping/sighting';
+} from '../../../../src/diagnosis/discovery/grouping/server-observation';
 
 const SERVER = {
   version: '8.0.2',

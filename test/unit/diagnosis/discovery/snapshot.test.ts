@@ -4,8 +4,8 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { masterOf } from '../../../../src/core/model/topology';
 import { toDiscoveredTopology } from '../../../../src/diagnosis/discovery/grouping/discovered-topology';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/sighting';
-import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/identity';
+import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/server-observation';
+import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 

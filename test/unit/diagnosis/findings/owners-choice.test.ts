@@ -4,9 +4,9 @@ import { isOwnersChoice, pickStartupChoices } from '../../../../src/core/model/r
 import { findingToRepair } from '../../../../src/core/model/rules/rule';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
-import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/recheck';
 import { choiceRemarks } from '../../../../src/diagnosis/repair/preview-repairs';
-import { findingsToRepair } from '../../../../src/diagnosis/repair-plans/rounds';
+import { findingsToRepair } from '../../../../src/diagnosis/repair-plans/repair-rounds';
 import {
   changed,
   cluster,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { classifyAddress, mayRunOutsideEngine } from '../../../../src/core/model/rules/address-place';
+import { classifyAddress, mayRunOutsideEngine } from '../../../../src/core/model/rules/address-kind';
 import { answering, changed, replication, replicaWith } from '../../../fixtures/offline/broken';
 import { found, outside } from '../../../fixtures/offline/machines';
 

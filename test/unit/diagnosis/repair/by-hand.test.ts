@@ -3,7 +3,7 @@ import type { NodeEvidence } from '../../../../src/core/model/observed/evidence'
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { manualCommandsOf } from '../../../../src/diagnosis/repair-plans/by-hand';
+import { manualCommandsOf } from '../../../../src/diagnosis/repair-plans/manual-steps';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 

@@ -3,8 +3,8 @@ import { repairableFindings } from '../../../../src/core/model/rules/rule';
 import type { ClusterPeer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
+import { findNewRisk } from '../../../../src/diagnosis/repair-plans/repair-rounds';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
-import { findNewRisk } from '../../../../src/diagnosis/repair-plans/rounds';
 import {
   answering,
   changed,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isFixedByPatch } from '../../../../src/compose/left-to-patch';
+import { isFixedByPatch } from '../../../../src/compose/fixed-by-patch';
 
 test.each([
   ['all of its causes', [true, true], true],

@@ -3,14 +3,14 @@ import { adviceRemedy, type Repair, repairRemedy } from '../../../../src/core/mo
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
 import { createRepairPlan, type RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
-import type { RepairStep } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
   findingsFingerprint,
   findingsToRepair,
   findNewRisk,
   mergeRepairs,
   repairMergeKey,
-} from '../../../../src/diagnosis/repair-plans/rounds';
+} from '../../../../src/diagnosis/repair-plans/repair-rounds';
+import type { RepairStep } from '../../../../src/diagnosis/repair-plans/repair-step';
 
 const node = { id: 't/a', name: 'a', ip: '10.0.0.2', port: 6379 };
 const command: RepairStep = { kind: 'command', what: text('set'), node, commands: [] };

@@ -5,7 +5,7 @@ import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { type Repair, repairRemedy } from '../../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
-import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/recheck';
 import * as checks from '../../../../src/diagnosis/repair/check-repair';
 import * as preparation from '../../../../src/diagnosis/repair/prepare-repair';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';

@@ -4,7 +4,7 @@ import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { TopologySnapshot, UnreachableReason } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import type { ConfigSource } from '../../../../src/core/startup/container';
-import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/recheck';
 import { lastingEdits } from '../../../../src/diagnosis/repair-plans/lasting-edits';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import type { RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';

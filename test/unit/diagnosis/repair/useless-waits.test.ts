@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { recheckAfterRepair, repairSettleTimeMs } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { recheckAfterRepair, repairSettleTimeMs } from '../../../../src/diagnosis/findings/repairs/recheck';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { plansIn } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { changed, sentinelSays, watched } from '../../../fixtures/offline/broken';

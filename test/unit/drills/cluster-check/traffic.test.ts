@@ -16,7 +16,7 @@ import {
 import { FindingTally } from '../../../../src/drills/cluster-check/finding-tally';
 import { ForwardedTraffic } from '../../../../src/drills/cluster-check/forwarded-traffic';
 import { ServerTraffic } from '../../../../src/drills/cluster-check/server-traffic';
-import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 
 /** As COMMAND lists them. The modules declare only their first key. */
 const POSITIONS = parseKeyPositions([

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { eventsSince } from '../../../../src/core/activity/timeline';
+import { eventsSince } from '../../../../src/core/activity/activity-log';
 import { renderMarkdown } from '../../../../src/core/document';
 import type { ClientImpact, DrillReport, Fault } from '../../../../src/core/model/observed/drill-report';
 import { render, text } from '../../../../src/core/model/text';

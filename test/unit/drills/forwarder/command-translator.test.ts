@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 import { CommandTranslator } from '../../../../src/drills/forwarder/translators';
 
 function encode(line: string): string {

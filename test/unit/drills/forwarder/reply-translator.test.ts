@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 import { ReplyTranslator } from '../../../../src/drills/forwarder/translators';
 
 type Reply = string | number | readonly Reply[];

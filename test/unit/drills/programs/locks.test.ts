@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import type { KeyState } from '../../../../src/drills/programs/locks/watched-lock';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';

@@ -4,7 +4,7 @@ import type { ProgramImpact } from '../../../../src/core/model/observed/program-
 import type { ListedClient } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
-import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
   endFaultForPrograms,

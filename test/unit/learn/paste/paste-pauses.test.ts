@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
-import { PasteController } from '../../../../webview-ui/console/pasting';
+import { PasteController } from '../../../../webview-ui/console/paste-controller';
 import { master, observed, replica, sentinel } from '../../../fixtures/offline/observed';
 import { HANDOUT } from '../../../lab/handout';
 import { LIST, withSentinels } from '../console/surroundings';

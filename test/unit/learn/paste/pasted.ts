@@ -1,7 +1,7 @@
 import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { INITIAL_PASTE_PROGRESS, type PasteContext } from '../../../../src/learn/paste/paste-setting';
+import { INITIAL_PASTE_PROGRESS, type PasteContext } from '../../../../src/learn/paste/paste-context';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
 import { LIST, withSentinels } from '../console/surroundings';

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { LossRefused } from '../../../../src/core/model/refuse-loss';
 import { render } from '../../../../src/core/model/text';
-import { copyNonKeyData, planNonKeyDataCopy } from '../../../../src/topologies/slots/carry-beside-keys';
+import { copyNonKeyData, planNonKeyDataCopy } from '../../../../src/topologies/slots/copy-non-key-data';
 import type { MigrationNodes } from '../../../../src/topologies/slots/migration-node';
-import { planNonKeyDataPreservation } from '../../../../src/topologies/slots/plans/plan-carrying';
+import { planNonKeyDataPreservation } from '../../../../src/topologies/slots/plans/plan-non-key-data';
 
 const REDIS_8_2 = 'module:name=search,ver=80200,api=1';
 const REDIS_8_4 = 'module:name=search,ver=80400,api=1';

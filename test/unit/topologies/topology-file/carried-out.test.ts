@@ -5,7 +5,7 @@ import type { EngineSessions } from '../../../../src/core/sessions/engine-sessio
 import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
 import { FEATURES } from '../../../../src/features';
 import * as consequences from '../../../../src/topologies/node-actions/node-consequences';
-import { hashFileUri } from '../../../../src/topologies/topology-file/file-mark';
+import { hashFileUri } from '../../../../src/topologies/topology-file/file-uri-hash';
 import { type CommandContext, createCommandContext } from '../../../../src/ui/core/command-context';
 import { startExerciseFileCommand } from '../../../../src/ui/learn/exercise';
 import { registerTasks } from '../../../../src/ui/topologies/tasks';

@@ -7,7 +7,7 @@ import { basename, dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { Repair } from '../../../../../src/core/model/rules/remedy';
 import { render } from '../../../../../src/core/model/text';
-import { groupExplicitly } from '../../../../../src/diagnosis/discovery/name-members';
+import { groupExplicitly } from '../../../../../src/diagnosis/discovery/explicit-groups';
 import { prepareRepair } from '../../../../../src/diagnosis/repair/prepare-repair';
 import {
   examineForRepair,

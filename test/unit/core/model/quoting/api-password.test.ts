@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { apiCalls } from '../../../../../src/api/acts';
+import { apiCalls } from '../../../../../src/api/api-calls';
 import { text } from '../../../../../src/core/model/text';
 import type { CommandContext } from '../../../../../src/ui/core/command-context';
 

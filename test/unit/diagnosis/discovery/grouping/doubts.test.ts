@@ -10,7 +10,7 @@ import { groupServers } from '../../../../../src/diagnosis/discovery/grouping/gr
 import type {
   ContainerObservation,
   LiveAnswer,
-} from '../../../../../src/diagnosis/discovery/grouping/sighting';
+} from '../../../../../src/diagnosis/discovery/grouping/server-observation';
 import { planRepair } from '../../../../../src/diagnosis/repair-plans/plan-repair';
 import { clusterNode, master, replica, row, sentinel, server } from '../servers';
 

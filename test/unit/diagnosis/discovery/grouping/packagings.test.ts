@@ -13,7 +13,7 @@ import {
   type LiveAnswer,
   type ServerObservation,
   serverIdsIn,
-} from '../../../../../src/diagnosis/discovery/grouping/sighting';
+} from '../../../../../src/diagnosis/discovery/grouping/server-observation';
 import {
   CONTAINER_PACKAGINGS,
   type Container,

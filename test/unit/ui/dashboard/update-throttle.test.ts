@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { UpdateThrottle } from '../../../../src/ui/dashboard/pace';
+import { UpdateThrottle } from '../../../../src/ui/dashboard/update-throttle';
 
 test('updates wait until the window has taken the last one, and then go as one, but never wait for ever', async () => {
   vi.useFakeTimers();

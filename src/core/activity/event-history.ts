@@ -1,4 +1,4 @@
-import { type ActivityEvent, isOutageEvent, POLL_ROUND_TOLERANCE_MS } from './timeline-event';
+import { type ActivityEvent, isOutageEvent, POLL_ROUND_TOLERANCE_MS } from './activity-event';
 
 /** Far more than any failover has. */
 const MAX_EVENTS = 1000;

@@ -1,7 +1,17 @@
 import { type ActivityChange, type ActivityEntry, sortTimeOf } from '../model/activity-entry';
 import type { DrillEvent } from '../model/observed/drill-report';
 import { deepEqual } from '../model/util/deep-equal';
-import { DISMISSAL_REVISIONS, isCoveredBy, mergeEntries, type SharedEntry } from '../stored/kept-entry';
+import { DISMISSAL_REVISIONS, isCoveredBy, mergeEntries, type SharedEntry } from '../stored/shared-entry';
+import {
+  type ActivityEvent,
+  isOutageEvent,
+  mergeRepeatedEvent,
+  observationKeyOf,
+  type ReportedEvent,
+  replaceWithPreciseEvent,
+  toReportedEvent,
+} from './activity-event';
+import { EventHistory } from './event-history';
 import {
   acceptsEvents,
   belongsToFailover,
@@ -17,16 +27,6 @@ import {
   type TrackedFailover,
   withStep,
 } from './grouped-events';
-import { EventHistory } from './history';
-import {
-  type ActivityEvent,
-  isOutageEvent,
-  mergeRepeatedEvent,
-  observationKeyOf,
-  type ReportedEvent,
-  replaceWithPreciseEvent,
-  toReportedEvent,
-} from './timeline-event';
 import type { TroublePattern } from './troubles';
 
 /** Maximum number of entries, and how long they are kept. */

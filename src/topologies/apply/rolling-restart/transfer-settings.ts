@@ -15,7 +15,7 @@ import { timeLimits } from '../../../core/time-limits';
 import type { FailoverParticipant } from '../../failover/readiness';
 import { REWRITE_COMMAND } from '../../nodes/commands';
 import { applySettings, readSettings } from '../../nodes/server-settings';
-import { manuallyChangedSettings, readBaselineSettings } from '../../servers/hand-made';
+import { manuallyChangedSettings, readBaselineSettings } from '../../servers/manual-changes';
 import type { Rollout } from './rollout';
 
 /** The settings and users that a master was given by hand, and that its replica lacks. Contains passwords. */

@@ -3,7 +3,7 @@ import { composeProjectOf, composeServiceOf } from '../../core/model/compose-lab
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { groupBy, onlyItem } from '../../core/model/util/collections';
 import type { ServerGroup } from './grouping/group-servers';
-import type { ContainerObservation } from './grouping/sighting';
+import type { ContainerObservation } from './grouping/server-observation';
 
 /**
  * Assigns ids that are the same in every window and after containers restart. An id is derived from a cluster's

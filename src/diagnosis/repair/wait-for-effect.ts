@@ -9,7 +9,7 @@ import { observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { cancelableDelay } from '../../core/wait';
 import { evaluateNow } from '../findings/evaluate-rules';
-import { unintendedProblemsIn } from '../findings/repairs/remaining';
+import { unintendedProblemsIn } from '../findings/repairs/recheck';
 import type { StepCondition } from '../repair-plans/step-condition';
 import type { RepairContext, StepContext } from './repair-context';
 

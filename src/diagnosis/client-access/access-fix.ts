@@ -24,7 +24,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/ends';
+import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
 import { HOST_NETWORK } from '../networks';
 import { type ClientWalk, findReachableAddress } from './client-route';
 import { DEFAULT_BRIDGE, HostPorts, PORT_PLACEHOLDER } from './host-ports';

@@ -13,13 +13,13 @@ import {
 import { formatHostPort } from '../../core/model/connection-info';
 import { joinFirstNames } from '../../core/model/node-names';
 import type { AccessVerdict, ClientOrigin } from '../../core/model/observed/client-access';
-import { classifyAddress } from '../../core/model/rules/address-place';
+import { classifyAddress } from '../../core/model/rules/address-kind';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { isOwnHost, settingValueOf } from '../links/ends';
 import { isInProtectedMode } from '../links/handshake';
+import { isOwnHost, settingValueOf } from '../links/link-ends';
 import { HOST_NETWORK } from '../networks';
-import { ALLOW_EXTERNAL_CLIENTS_FIX } from './access-cure';
+import { ALLOW_EXTERNAL_CLIENTS_FIX } from './access-fix';
 import {
   type ClientRedirection,
   type ClientWalk,

@@ -1,8 +1,8 @@
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
+import { findRunAt } from './labels';
 import type { SlotRun } from './owners';
 import { moveCursorTo, ribbonView } from './view';
 import { ALL_SLOTS, panWindow, zoomWindow } from './window';
-import { findRunAt } from './words';
 
 export const ZOOM_IN_FACTOR = 0.5;
 const WHEEL_ZOOM_FACTOR = 0.8;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerLogEntry } from '../model/observed/evidence';
 import { getOrCreate } from '../model/util/collections';
-import type { ActivityEvent, ExplainSources } from './timeline-event';
+import type { ActivityEvent, ExplainSources } from './activity-event';
 
 /** The pauses before a log is read again: an engine stores a line a moment after the server has written it. */
 const RETRY_DELAYS_MS = [100, 400] as const;

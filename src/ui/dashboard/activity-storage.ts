@@ -1,6 +1,6 @@
 import type { Memento } from 'vscode';
-import { MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from '../../core/activity/timeline';
-import type { ActivityLogs } from '../../core/activity/timelines';
+import { MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from '../../core/activity/activity-log';
+import type { ActivityLogs } from '../../core/activity/activity-logs';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import type { ActivityEvent } from '../../../../src/core/activity/activity-event';
+import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
-import { ActivityLog } from '../../../../src/core/activity/timeline';
-import type { ActivityEvent } from '../../../../src/core/activity/timeline-event';
 import { render, text } from '../../../../src/core/model/text';
 import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
-import { mergeEntries } from '../../../../src/core/stored/kept-entry';
+import { mergeEntries } from '../../../../src/core/stored/shared-entry';
 
 /** What the engine tells every window, a little later here and there. */
 const stopped = (node: string, at = 1000): ActivityEvent => ({

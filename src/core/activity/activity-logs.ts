@@ -14,21 +14,21 @@ import { getOrCreate } from '../model/util/collections';
 import { Emitter } from '../model/util/emitter';
 import type { TopologySource } from '../monitor/roles';
 import type { StoreChange } from '../monitor/store';
-import type { SharedEntry } from '../stored/kept-entry';
+import type { SharedEntry } from '../stored/shared-entry';
+import type { ActivityEvent } from './activity-event';
+import { ActivityLog, MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from './activity-log';
 import { ChangeDetector } from './change-detector';
 import { ContainerNodes } from './container-nodes';
 import { Debouncer } from './debouncer';
 import { containerSubjectOf, engineActivityEvent, isEndedState } from './engine-events';
+import { EventTimestamper } from './event-timestamper';
 import { IN_PROGRESS_STATE } from './grouped-events';
-import { EventTimestamper } from './log-times';
 import type { LossRecorder } from './loss-recorder';
 import type { LossSource } from './loss-source';
 import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscriptions';
 import { ServerClock } from './server-clock';
-import { ActivityLog, MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from './timeline';
-import type { ActivityEvent } from './timeline-event';
 
-type ActivityRules = typeof import('./timeline-rules');
+type ActivityRules = typeof import('./activity-rules');
 
 /** Where activity logs get their data. */
 interface ActivitySource
@@ -262,7 +262,7 @@ export class ActivityLogs {
 
   #recorderOf(topologyId: string): Promise<LossRecorder> {
     return getOrCreate(this.#lossRecorders, topologyId, async () => {
-      this.#rules ??= import('./timeline-rules');
+      this.#rules ??= import('./activity-rules');
       return new (await this.#rules).LossRecorder(topologyId, this.source, this);
     });
   }
@@ -342,7 +342,7 @@ export class ActivityLogs {
 
   /** Loads what only a topology that is being viewed needs. Calls run in their order. */
   #withRules(callback: (rules: ActivityRules) => void): void {
-    this.#rules ??= import('./timeline-rules');
+    this.#rules ??= import('./activity-rules');
     this.#rules.then(callback).catch(warnOnError(this.source.log, 'activity'));
   }
 

@@ -1,6 +1,6 @@
 import type { ContainerNetworking } from '../../../core/model/addresses/addresses';
 import { composeProjectOf } from '../../../core/model/compose-labels';
-import { networkNamespaceOf } from './sighting';
+import { networkNamespaceOf } from './server-observation';
 
 export const areInSameProject = (a: ContainerNetworking, b: ContainerNetworking): boolean =>
   composeProjectOf(a) !== undefined && composeProjectOf(a) === composeProjectOf(b);

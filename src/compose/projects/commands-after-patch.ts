@@ -8,7 +8,7 @@ import type { ComposePatch, PatchRolloutStep } from '../../core/model/observed/n
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
-import { shellAccessOf } from '../../diagnosis/repair-plans/by-hand';
+import { shellAccessOf } from '../../diagnosis/repair-plans/manual-steps';
 import { type ComposeProjectState, planNextStep } from '../next-step';
 import type { ComposeProject } from '../read/model';
 import type { ComposeSetup } from '../setup';

@@ -4,8 +4,8 @@ import { text } from '../../core/model/text';
 import { cancelableDelay } from '../../core/wait';
 import { sortedClusterMembersIn } from '../repair-plans/cluster';
 import { claimSameSlot } from '../repair-plans/meet';
-import { refreshExaminedTopology } from './await-effect';
 import type { RunningRepair } from './repair-context';
+import { refreshExaminedTopology } from './wait-for-effect';
 
 /** Replicas reconnect every second, and a master may delay a synchronization for 5 s. */
 const SYNC_START_TIMEOUT_MS = 15_000;

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { MAX_UNANSWERED_COMMANDS, ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
+import { MAX_UNANSWERED_COMMANDS, ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 
 const bulk = (word: string): string => `$${word.length}\r\n${word}\r\n`;
 const array = (...words: string[]): string => `*${words.length}\r\n${words.map(bulk).join('')}`;

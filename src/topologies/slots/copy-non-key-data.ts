@@ -14,8 +14,8 @@ import { mastersOf } from '../../core/model/topology';
 import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { functionLoadCommands, listSearchIndexes, readNonKeyData } from '../compare-data/beside-keys';
 import type { NonKeyData } from '../compare-data/libraries-and-indexes';
+import { functionLoadCommands, listSearchIndexes, readNonKeyData } from '../compare-data/non-key-data';
 import { tryInDatabase } from '../nodes/keyspace';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import type { MigrationContext } from './migrate';
@@ -27,7 +27,7 @@ import {
   type NonKeyDataTransfer,
   planNonKeyDataPreservation,
   planNonKeyDataTransfers,
-} from './plans/plan-carrying';
+} from './plans/plan-non-key-data';
 
 type NodeLookup = Pick<MigrationNodes, 'of'>;
 

@@ -9,7 +9,7 @@ import { findDataMasters } from '../backup/data-masters';
 import { REWRITE_COMMAND } from '../nodes/commands';
 import { wrapServerError } from '../nodes/server-errors';
 import { applySettings, readSettings } from '../nodes/server-settings';
-import { manuallyChangedSettings, readBaselineSettings } from '../servers/hand-made';
+import { manuallyChangedSettings, readBaselineSettings } from '../servers/manual-changes';
 import { isDataNode } from '../servers/node-change';
 import { TRIAL_OVERRIDDEN_DIRECTIVES } from '../servers/trial-server';
 import { changedExtraDirectives, FIELD_OF_DIRECTIVE } from './settings';

@@ -9,9 +9,15 @@ import { shareReplicationHistory } from '../../../core/model/copies/compare-repl
 import { countSlots, mergeSlotRanges, SLOT_COUNT } from '../../../core/model/slot-ranges';
 import { onlyItem } from '../../../core/model/util/collections';
 import { hasAddress, hostnamesOf } from './address-resolver';
-import { areInSameProject, areNeighbors, joinsProjectOf, projectNetworksOf, shareNetwork } from './compose';
+import {
+  areInSameProject,
+  areNeighbors,
+  joinsProjectOf,
+  projectNetworksOf,
+  shareNetwork,
+} from './container-proximity';
 import { type PeerReference, peerReferencesIn } from './peer-references';
-import { type ContainerObservation, listensOn, type ServerObservation } from './sighting';
+import { type ContainerObservation, listensOn, type ServerObservation } from './server-observation';
 
 /** The server that an address was meant to lead to. */
 interface IntendedMaster {

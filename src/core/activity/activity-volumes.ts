@@ -4,14 +4,14 @@ import type { Engine } from '../docker/engine';
 import { createVolume, listActivityVolumes, removeVolume } from '../docker/volumes/volumes';
 import { errorMessage } from '../model/failure';
 import type { TopologySnapshot } from '../model/snapshot';
+import { CoalescingQueue } from '../monitor/coalescing-queue';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { CoalescingQueue } from '../monitor/turns';
 import { isSharedEntry } from '../stored/activity';
-import { mergeEntries, type SharedEntry } from '../stored/kept-entry';
 import { LABEL } from '../stored/labels';
 import { packRecords, unpackRecords } from '../stored/records';
-import { applyRetention, MAX_ENTRY_AGE_MS } from './timeline';
-import type { ActivityLogs } from './timelines';
+import { mergeEntries, type SharedEntry } from '../stored/shared-entry';
+import { applyRetention, MAX_ENTRY_AGE_MS } from './activity-log';
+import type { ActivityLogs } from './activity-logs';
 
 /**
  * How long changes are collected before they are written. The delay is a random time between these two, so that usually

@@ -60,7 +60,7 @@ export interface StartCheck {
 
 /**
  * Predicts the result of `docker compose down` and `up` for a running topology, or for all those that the files define.
- * @param misread the nodes whose running servers contradict our reading, from `findMisread`
+ * @param misread the nodes whose running servers contradict our reading, from `findMisreadSettings`
  */
 export function checkStart(
   originalSetup: ComposeSetup,

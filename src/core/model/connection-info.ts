@@ -46,7 +46,7 @@ export interface ConnectionInfo {
   readonly password: boolean;
   /**
    * Whether servers use TLS. Generated code reads the authority's certificate from the file named by
-   * {@link CA_VARIABLE}.
+   * {@link CA_FILE_VARIABLE}.
    */
   readonly tls: boolean;
   /** The only machine on which these addresses work; undefined: they work here, or in any container on the network. */

@@ -290,7 +290,7 @@ async function breakNode(context: DrillContext) {
   };
 }
 
-/** Ends the fault, and gives the node its settings back. @throws StillBroken */
+/** Ends the fault, and gives the node its settings back. @throws StillBrokenFailure */
 async function restoreNode({ monitor, record, notedChanges, plan, work }: DrillContext): Promise<{
   readonly remarks: readonly Text[];
   readonly restored: UndoResult[];

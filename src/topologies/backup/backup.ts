@@ -145,7 +145,7 @@ function reportResult(
 /**
  * Replaces a topology's data with that of files on this machine.
  * @param paths snapshots, append-only files, or folders with them
- * @param seed given if the topology is new. If it is expendable, it is created again after a StartOver
+ * @param seed given if the topology is new. If it is expendable, it is created again after a CreationRestartNeeded
  * @throws Failure, Cancelled
  */
 export async function importIntoTopology(

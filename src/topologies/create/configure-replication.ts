@@ -114,7 +114,7 @@ export class ServerExited extends Failure {}
 
 /**
  * Waits until a node's server answers PING.
- * @throws Failure with the node and its last error; ServerEnded immediately if the server has exited
+ * @throws Failure with the node and its last error; ServerExited immediately if the server has exited
  */
 export async function waitForServer(
   node: NodeHandle,

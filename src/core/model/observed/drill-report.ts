@@ -120,7 +120,7 @@ export interface WriteError {
 }
 
 /**
- * Acknowledged and failed writes per interval of `COUNTED_MS`, starting `BEFORE_FAULT_MS` before the fault.
+ * Acknowledged and failed writes per interval of `WRITE_COUNT_INTERVAL_MS`, starting `PRE_FAULT_DURATION_MS` before the fault.
  */
 export interface WritesPerInterval {
   readonly acknowledged: readonly number[];

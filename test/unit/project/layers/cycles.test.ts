@@ -13,8 +13,11 @@ function dependenciesOf(file: string): string[] {
     .filter((imported) => imported.startsWith('src/'))
     .flatMap((imported) =>
       LAZY_CHUNK.test(imported)
-        ? [...readText(imported).matchAll(/^export \{([^}]*)\} from '(.+)';$/gm)]
-            .filter(([, names = '']) => names.match(/\w+/g)?.some((name) => words.has(name)))
+        ? [...readText(imported).matchAll(/^export ([^';]+) from '(.+)';$/gm)]
+            .filter(
+              ([, names = '']) =>
+                names === '*' || names.match(/\w+/g)?.some((name) => name !== 'as' && words.has(name)),
+            )
             .map(([, , from]) => `${posix.join(posix.dirname(imported), from ?? '')}.ts`)
         : imported,
     );

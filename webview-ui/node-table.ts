@@ -16,7 +16,7 @@ interface Column {
   readonly label: string;
   readonly numeric?: true;
   /** The cell's text. */
-  readonly text: (node: NodeSnapshot) => string;
+  readonly cellText: (node: NodeSnapshot) => string;
   /** The value to sort by, if it is not the text. */
   readonly sortValue?: (node: NodeSnapshot) => number;
 }
@@ -49,10 +49,10 @@ export function nodeTable(scene: PageScene): VNode {
             el(
               'tr',
               { key: node.id, class: node === selected ? 'selected' : undefined },
-              ...columns.map(({ text, numeric }, i) =>
+              ...columns.map(({ cellText, numeric }, i) =>
                 i === 0
                   ? el('th', { scope: 'row' }, nodeButton(node, scene))
-                  : el('td', { class: numeric && 'n' }, text(node)),
+                  : el('td', { class: numeric && 'n' }, cellText(node)),
               ),
             ),
           ),
@@ -84,7 +84,7 @@ function columnsOf(scene: PageScene): readonly Column[] {
     format: (n: number) => string,
   ) => ({
     numeric: true as const,
-    text: (node: NodeSnapshot) => {
+    cellText: (node: NodeSnapshot) => {
       const value = read(node);
       return value === undefined ? EMPTY_CELL : format(value);
     },
@@ -92,32 +92,32 @@ function columnsOf(scene: PageScene): readonly Column[] {
   });
   const inContainers = sourceCan(snapshot, 'containers');
   const columns: (Column | false)[] = [
-    { label: t('Node'), text: (node) => node.name },
-    { label: t('Role'), text: (node) => roleLabel(node, scene) },
+    { label: t('Node'), cellText: (node) => node.name },
+    { label: t('Role'), cellText: (node) => roleLabel(node, scene) },
     {
       label: t('State'),
-      text: (node) => stateLabel(node, scene),
+      cellText: (node) => stateLabel(node, scene),
     },
     ...(snapshot.nodes.some(({ container }) => container?.machine !== undefined)
-      ? [{ label: t('Machine'), text: ({ container }: NodeSnapshot) => container?.machine ?? EMPTY_CELL }]
+      ? [{ label: t('Machine'), cellText: ({ container }: NodeSnapshot) => container?.machine ?? EMPTY_CELL }]
       : []),
     {
       label: inContainers ? t('Container address') : t('Address'),
-      text: (node) => nodeAddressOf(node) ?? EMPTY_CELL,
+      cellText: (node) => nodeAddressOf(node) ?? EMPTY_CELL,
     },
     inContainers && {
       label: t('Published port'),
       numeric: true,
-      text: ({ container }) => container?.publishedPort?.toString() ?? EMPTY_CELL,
+      cellText: ({ container }) => container?.publishedPort?.toString() ?? EMPTY_CELL,
       sortValue: ({ container }) => container?.publishedPort ?? -1,
     },
     { label: t('Offset'), ...numericColumn((node) => dataAnswerOf(node)?.replication.offset, formatNumber) },
     { label: t('Lag'), ...numericColumn((node) => lagBytes(node, snapshot), formatBytes) },
     { label: t('Memory'), ...numericColumn((node) => dataAnswerOf(node)?.server.usedMemory, formatBytes) },
-    { label: t('Server'), text: (node) => serverVersion(node) ?? EMPTY_CELL },
+    { label: t('Server'), cellText: (node) => serverVersion(node) ?? EMPTY_CELL },
     inContainers && {
       label: t('Container id'),
-      text: ({ container }) => (!container ? EMPTY_CELL : shortId(container.id)),
+      cellText: ({ container }) => (!container ? EMPTY_CELL : shortId(container.id)),
     },
   ];
   return columns.filter((column) => column !== false);
@@ -166,10 +166,11 @@ function columnHeader({ label, numeric }: Column, column: number, redraw: () => 
 function inSortedOrder(nodes: readonly NodeSnapshot[], columns: readonly Column[]): readonly NodeSnapshot[] {
   const sortColumn = sortOrder && columns[sortOrder.column];
   if (!sortColumn) return nodes;
-  const { text, sortValue } = sortColumn;
+  const { cellText, sortValue } = sortColumn;
   const compare = sortValue
     ? (a: NodeSnapshot, b: NodeSnapshot) => sortValue(a) - sortValue(b)
-    : (a: NodeSnapshot, b: NodeSnapshot) => text(a).localeCompare(text(b), undefined, { numeric: true });
+    : (a: NodeSnapshot, b: NodeSnapshot) =>
+        cellText(a).localeCompare(cellText(b), undefined, { numeric: true });
   const direction = sortOrder?.descending ? -1 : 1;
   return [...nodes].sort((a, b) => direction * compare(a, b));
 }
@@ -180,7 +181,7 @@ function asMarkdown(columns: readonly Column[], nodes: readonly NodeSnapshot[]):
   return [
     tableRow(columns.map(({ label }) => label)),
     tableRow(columns.map(({ numeric }) => (numeric ? '--:' : '---'))),
-    ...nodes.map((node) => tableRow(columns.map(({ text }) => text(node)))),
+    ...nodes.map((node) => tableRow(columns.map(({ cellText }) => cellText(node)))),
     '',
   ].join('\n');
 }

@@ -1,6 +1,6 @@
 /** Why a request is refused: an HTTP status and a message, which is Docker's own where it has one. */
 export class HttpError extends Error {
-  override readonly name = 'Refusal';
+  override readonly name = 'HttpError';
   constructor(
     readonly status: number,
     message: string,

@@ -104,7 +104,7 @@ function secureContextFor(
  * lead to the same result.
  */
 export class TlsTrustError extends Error {
-  override readonly name = 'Untrusted';
+  override readonly name = 'TlsTrustError';
 }
 
 /**

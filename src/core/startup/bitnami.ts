@@ -81,7 +81,7 @@ export class BitnamiVariables {
   /**
    * @param isUsualBuild false if its scripts are not where the builds that were tried have them. Only the plain meaning of
    * each variable is then assumed, and none of the ways in which those builds overrule one.
-   * @throws Unknown
+   * @throws UnknownStart
    */
   constructor(
     readonly image: BitnamiImage,
@@ -141,7 +141,7 @@ export class BitnamiVariables {
     return chars.slice(0, chars.findLastIndex(({ char }) => char !== '\n') + 1);
   }
 
-  /** The value of a variable that decides which directives there are. @throws Unknown */
+  /** The value of a variable that decides which directives there are. @throws UnknownStart */
   #knownValue(name: string): string {
     const chars = this.tracedValue(name);
     if (hasUnknownChars(chars))
@@ -160,7 +160,7 @@ export class BitnamiVariables {
     };
   }
 
-  /** The directives that the variables stand for, with the variable of each one's first value. @throws Unknown */
+  /** The directives that the variables stand for, with the variable of each one's first value. @throws UnknownStart */
   directives(): TracedDirective[] {
     const hasAnnounceIp = !this.isUsualBuild && this.value('CLUSTER_ANNOUNCE_IP') !== '';
     const isDynamic =

@@ -43,7 +43,7 @@ const rejectedLineError = (chars: TracedText): UnknownStart =>
     spanOf(chars),
   );
 
-/** Splits a line as the server does, keeping where each character is written. @throws Unknown where the server gives up */
+/** Splits a line as the server does, keeping where each character is written. @throws UnknownStart where the server gives up */
 export function splitConfigLine(source: TracedText): Word[] {
   const line = withoutEmptyMarks(source);
   return Array.from(splitWords(textOf(line)), ({ start, end, pieces, isMalformed }) => {
@@ -70,7 +70,7 @@ const MAX_VALUES_BY_DIRECTIVE = new Map([
   ['sentinel', 5],
 ]);
 
-/** @throws Unknown */
+/** @throws UnknownStart */
 function directiveOf(words: readonly Word[], origin: DirectiveOrigin): TracedDirective {
   const chars = words.flatMap((word) => word.chars);
   const [name, setting] = words;
@@ -95,7 +95,7 @@ function directiveOf(words: readonly Word[], origin: DirectiveOrigin): TracedDir
 
 const directivesByLine = new WeakMap<TracedLine, TracedDirective>();
 
-/** The directives of a file, without those that it includes. @throws Unknown */
+/** The directives of a file, without those that it includes. @throws UnknownStart */
 export function directivesOfFile(content: FileContent, budget: StepBudget): TracedDirective[] {
   if (content[0]?.text.startsWith('\uFEFF'))
     throw new UnknownStart(
@@ -124,7 +124,7 @@ const NON_START_OPTIONS = /^--(?:version|help|test-memory|check-system)$/;
 
 /**
  * The directives among a server's arguments, from `start` on (`main` in its server.c).
- * @throws Unknown
+ * @throws UnknownStart
  */
 export function directivesOfArguments(args: readonly Word[], start: number): TracedDirective[] {
   const optionIndexes = args.flatMap(({ value }, i) => (i >= start && value.startsWith('--') ? i : []));

@@ -11,7 +11,7 @@ export type StartFault =
   | { readonly kind: 'unreadFile' | 'replacedMount'; readonly path: string };
 
 export class UnknownStart extends Error {
-  override readonly name = 'Unknown';
+  override readonly name = 'UnknownStart';
 
   /** @param why contains no values, since any of them may be a password */
   constructor(
@@ -53,7 +53,7 @@ export const SCRIPT_LIMITS = {
 export class StepBudget {
   steps = 0;
 
-  /** @throws Unknown */
+  /** @throws UnknownStart */
   spend(steps: number): void {
     this.steps += steps;
     if (this.steps > SCRIPT_LIMITS.steps) throw tooComplexError();

@@ -19,7 +19,7 @@ function loadedBy(command: string): string[] {
 }
 
 const OPERATIONS =
-  'drills/faults/inject-fault|start-stop/(take-down|lifecycle)|backup/(restore/|create-backup)';
+  'drills/drill/inject-fault|start-stop/(take-down|lifecycle)|backup/(restore/|restore-backup|load-seed|create-backup)';
 
 test.each([
   [
@@ -27,7 +27,7 @@ test.each([
     `^(yaml|zod)|compose/checks|create/create-topology|${OPERATIONS}|findings/evaluate-rules`,
   ],
   ['diagnosis/status', `^(yaml|zod)|compose/checks|create/create-topology|${OPERATIONS}`],
-  ['topologies/run/run', `^yaml|compose/checks|${OPERATIONS}|drills/forwarder`],
+  ['run/run', `^yaml|compose/checks|${OPERATIONS}|drills/forwarder`],
 ])('%s starts without the code of other features', (command, unwanted) => {
   const loaded = loadedBy(command);
   expect(loaded).toContain('src/core/monitor/engine-monitor.ts');

@@ -67,7 +67,7 @@ beforeEach(() => {
     relist: async () => {},
     query: async (id: string) => topologyWithId(id),
     discovery: {
-      settle: async () => false,
+      waitForExaminations: async () => false,
       containerNamed: (name: string) => (name === 'spare' ? { state: 'exited' } : undefined),
       stoppedNames: [],
     },
@@ -76,7 +76,7 @@ beforeEach(() => {
     sessions: { all: [{ monitor }], topologies: TOPOLOGIES.map((one) => ({ topology: one })) },
     monitor,
     features: { undoInterruptedDrills: async () => [] },
-    timeline: { findLosses: async () => [] },
+    activity: { findLosses: async () => [] },
     at: () => ({ monitor }),
     close: async () => {},
   } as never);

@@ -142,7 +142,7 @@ test('a password is said to last only until a restart, unless the patch has put 
   const printed = (files: object) =>
     repairResultLines(result, { ...NO_FILES, nextStart: next, ...files }, CALL).join();
   expect(printed({})).toContain('until the next restart');
-  expect(printed({ writes: true, written: patch })).not.toContain('until the next restart');
+  expect(printed({ shouldWrite: true, writtenPatch: patch })).not.toContain('until the next restart');
 });
 
 const unsaved = (name: string) => text('On {0}, this lasts until the next restart.', name);
@@ -160,7 +160,7 @@ const planFor = (name: string, more: object = {}) => ({
     },
   },
   plan: {
-    givesUp: [unsaved(name)],
+    costs: [unsaved(name)],
     steps: [{ kind: 'command', what: text('{0} is changed', name), node: { name }, commands: [['PING']] }],
     ...more,
   },

@@ -4,12 +4,12 @@ import { NextStarts } from '../../../src/ui/core/next-starts';
 
 test('a check of files that were saved later is kept, even if an earlier check ends after it', async () => {
   const session = {
-    monitor: { askAll: async () => {} },
+    monitor: { queryNodes: async () => {} },
     diagnostics: { diagnose: async (id: string) => ({ topology: { id }, findings: [] }) },
   };
   const [earlier, later] = [Promise.withResolvers(), Promise.withResolvers()];
   const read = vi.fn().mockReturnValueOnce(earlier.promise).mockReturnValueOnce(later.promise);
-  const starts = new NextStarts({ of: () => session, all: [] } as never, silentLog, read);
+  const starts = new NextStarts({ sessionOf: () => session, all: [] } as never, silentLog, read);
   onTestFinished(() => starts.dispose());
 
   const [first, second] = [starts.refresh('shop'), starts.refresh('shop')];

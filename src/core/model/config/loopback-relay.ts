@@ -89,7 +89,7 @@ export const bundledSearchNeedsRelay = (server: ServerVersion): boolean =>
   server.product === 'redis' && isVersionAtLeast(server, 8, 0) && !isVersionAtLeast(server, 8, 9);
 
 /**
- * Like {@link bundledSearchNeedsRelay}, by the version of the module `search`: 80213 is 8.2.13. Earlier versions search
+ * Like {@link bundledSearchNeedsRelay}, by the version of the module `search`: 80213 is 8.2.13. Older modules search
  * only their own node.
  */
 export const searchVersionNeedsRelay = (version: number): boolean => version >= 80_000 && version < 80_900;

@@ -22,7 +22,7 @@ import type { ShellCommand } from './syntax';
 
 type CommandOfKind<Kind extends ShellCommand['kind']> = ShellCommand & { readonly kind: Kind };
 
-/** @throws Unknown */
+/** @throws UnknownStart */
 export const evaluate: Evaluate = (command, state, outerContext, run) => {
   run.budget.spend(1);
   // Which of several commands reads the input is not followed.

@@ -43,7 +43,7 @@ const SHELLS = new Map<string, ShellDialect>([
   ['bash', 'bash'],
 ]);
 
-/** Runs a program in the present process. @param hasExtraFlags whether the image appends its variable @throws Unknown */
+/** Runs a program in the present process. @param hasExtraFlags whether the image appends its variable @throws UnknownStart */
 export function evaluateProgram(
   words: readonly Word[],
   outerCall: CommandCall,

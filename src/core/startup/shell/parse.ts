@@ -20,7 +20,7 @@ import {
   type ShellRedirection,
 } from './syntax';
 
-/** @throws Unknown */
+/** @throws UnknownStart */
 export function parseScript(source: TracedText, dialect: ShellDialect): ShellCommand {
   const chars = withoutEmptyMarks(source);
   if (chars.length > SCRIPT_LIMITS.script) throw tooComplexError(chars[0]?.spans[0]);

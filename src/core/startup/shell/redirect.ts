@@ -10,7 +10,7 @@ import type { ShellRedirection } from './syntax';
 /** Writing to these paths changes nothing that a server reads. */
 const DISCARD_PATHS = /^\/(?:dev\/null|proc\/1\/fd\/[12])$/;
 
-/** Opens the files of a command's redirections, which happens before the command runs. @throws Unknown */
+/** Opens the files of a command's redirections, which happens before the command runs. @throws UnknownStart */
 export function applyRedirections(
   redirections: readonly ShellRedirection[],
   startState: ShellState,

@@ -137,7 +137,7 @@ export class ShellRun {
     return variable?.value ?? (PRESET_VARIABLES.test(name) ? unknownValue() : undefined);
   }
 
-  /** @param change undefined to unset it @throws Unknown */
+  /** @param change undefined to unset it @throws UnknownStart */
   withVariable(
     state: ShellState,
     name: string,
@@ -154,7 +154,7 @@ export class ShellRun {
     return { ...state, variables };
   }
 
-  /** @throws Unknown */
+  /** @throws UnknownStart */
   resolvePath({ folder }: ShellState, word: Word): string {
     const isAbsolute = word.value.startsWith('/');
     if (!isKnownWord(word) || (folder === undefined && !isAbsolute))
@@ -175,7 +175,7 @@ export class ShellRun {
     return files.get(path)?.kind ?? this.container.kindOf(path);
   }
 
-  /** @throws Unknown if there is no such file */
+  /** @throws UnknownStart if there is no such file */
   readFile(state: ShellState, word: Word): FileContent {
     const file = this.fileState(state, this.resolvePath(state, word));
     if (file.kind === 'absent' || file.kind === 'folder') throw wouldFailError(word.outerSpan);

@@ -12,7 +12,7 @@ import { type CommandCall, childContext, evaluateUntilReturn, type ShellContext,
 import { type CommandOutcome, commandOutcomeOf, mapOutcome, type ShellState } from './state';
 import { type Assignment, assignmentOf, type ShellCommand, type SimpleCommand } from './syntax';
 
-/** @throws Unknown */
+/** @throws UnknownStart */
 export function evaluateSimpleCommand(
   command: SimpleCommand,
   startState: ShellState,

@@ -98,7 +98,7 @@ test('after a rebalance has broken off, Try Again closes the open slots and fini
   const failure = await rebalanceAfterAddingShard(editor(), lab.get(id)).catch((error) => error);
   expect(openSlots(await lab.monitor.query(id))).not.toEqual([]);
   expect(failure.remedies).toContain('retry');
-  await failure.goOn.retry(editor(), []);
+  await failure.continuations.retry(editor(), []);
   await expectFourEqualShards(id);
 }, 600_000);
 

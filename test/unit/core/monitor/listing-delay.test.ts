@@ -13,7 +13,7 @@ beforeEach(() => {
 function delayAfter(events: { action: string; topology?: string }[], isLookedAt: boolean): number {
   const store = new Store();
   store.runningOperations.begin('old', text('Removing {0}', 'old'), { removesAll: true });
-  const listing = new TopologyLister({ store, log: silentLog, viewers: { areAny: isLookedAt } } as never);
+  const listing = new TopologyLister({ store, log: silentLog, viewers: { hasAny: isLookedAt } } as never);
   const listed = vi.spyOn(listing, 'containers').mockResolvedValue();
   const start = Date.now();
   listing.marks.creating.add('new');

@@ -79,7 +79,7 @@ test('unfinished: being made while somebody is at it, incomplete after that; fin
   expect(state()).toBe('incomplete');
   expect(state({}, two.slice(1))).toBe('partial');
   expect(state({ complete: new Set(['t']) })).toBe('complete');
-  expect(state({ making: new Set(['t']) })).toBe('creating');
+  expect(state({ creating: new Set(['t']) })).toBe('creating');
 });
 
 test('fewer nodes than were created may be on machines that were down when we connected', () => {

@@ -6,12 +6,16 @@ const read = (content: string) => readTlsDirectives(parseDirectives(content));
 
 test.each([
   ['nothing of TLS', 'port 0', undefined],
-  ['a port for TLS alone', 'port 0\ntls-port 6390', { port: 6390, wanted: true }],
-  ['both, and peers come without', 'tls-port 6390', { port: 6390, wanted: false }],
-  ['both, and replicas come with TLS', 'tls-port 6390\ntls-replication yes', { port: 6390, wanted: true }],
-  ['both, and the bus speaks TLS', 'tls-port 6390\ntls-cluster yes', { port: 6390, wanted: true }],
+  ['a port for TLS alone', 'port 0\ntls-port 6390', { port: 6390, shouldUseTls: true }],
+  ['both, and peers come without', 'tls-port 6390', { port: 6390, shouldUseTls: false }],
+  [
+    'both, and replicas come with TLS',
+    'tls-port 6390\ntls-replication yes',
+    { port: 6390, shouldUseTls: true },
+  ],
+  ['both, and the bus speaks TLS', 'tls-port 6390\ntls-cluster yes', { port: 6390, shouldUseTls: true }],
   ['a port that was closed again', 'port 0\ntls-port 6390\ntls-port 0\ntls-replication yes', undefined],
-  ['a port that only its shell knows', 'port 0\ntls-port "$p"', { port: undefined, wanted: true }],
+  ['a port that only its shell knows', 'port 0\ntls-port "$p"', { port: undefined, shouldUseTls: true }],
 ])('%s', (_, content, told) => {
   if (told) expect(read(content)).toMatchObject(told);
   else expect(read(content)?.shouldUseTls ?? false).toBe(false);

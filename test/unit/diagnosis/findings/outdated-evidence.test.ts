@@ -29,7 +29,7 @@ function diagnosticsOf(
     now: () => 1000,
     connectionTo,
     targetTo: () => undefined,
-    isLookedAt: () => true,
+    isViewed: () => true,
   } as never);
   onTestFinished(() => diagnostics.dispose());
   return diagnostics;

@@ -109,7 +109,7 @@ test('meeting again is no new risk on a network in which addresses cannot be fix
     { n0: inContainer({ networks }) },
   );
   const planned = planRepair({ kind: 'fixAddress', nodes: ['t/n0'] }, snapshot, new Map(), ['net']);
-  expect(planned).toMatchObject({ repair: { kind: 'reintroduceNodes' }, givesUp: [expect.anything()] });
+  expect(planned).toMatchObject({ repair: { kind: 'reintroduceNodes' }, costs: [expect.anything()] });
   expect(planned.kind === 'repair' ? findNewRisk(planned, []) : planned).toBeUndefined();
 });
 

@@ -48,7 +48,7 @@ afterEach(() => {
 });
 
 function keep(...topologies: TopologySnapshot[]): void {
-  const session = { id: 'engine:', asked: undefined, monitor: { store }, dispose() {} };
+  const session = { id: 'engine:', requestedEngine: undefined, monitor: { store }, dispose() {} };
   keeping = syncContextKeys(new EngineSessions(() => session as never), migrations, silentLog);
   store.setEngine({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies(topologies);

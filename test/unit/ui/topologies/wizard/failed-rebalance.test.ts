@@ -12,6 +12,6 @@ test('if a new shard gets no slots, the error says that it was added, and Try Ag
     message: expect.stringMatching(/^The shard was added.*n1 is down/),
     remedies: ['retry'],
   });
-  await expect(failure.goOn.retry(context, [])).rejects.toThrow('The shard was added');
+  await expect(failure.continuations.retry(context, [])).rejects.toThrow('The shard was added');
   expect(query).toHaveBeenCalledTimes(2);
 });

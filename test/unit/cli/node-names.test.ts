@@ -77,7 +77,7 @@ beforeEach(() => {
     monitor,
     features: { undoInterruptedDrills: async () => [] },
     activity: { findLosses: async () => [] },
-    at: () => ({ monitor }),
+    forId: () => ({ monitor }),
     close: async () => {},
   } as never);
   vi.spyOn(logs, 'readNodeLogs').mockImplementation(async (_, nodes) => nodes as never);

@@ -27,9 +27,9 @@ test('what clients are told, exports and files follow from how its nodes are spo
 });
 
 test('its redis-cli is given names of files, and no secret', () => {
-  const clientCertificate = { certificate: '/c.crt', key: '/c.key', passphrase: 's3cret' };
+  const own = { certificate: '/c.crt', key: '/c.key', passphrase: 's3cret' };
   const login = { user: 'ann', password: 's3cret' };
-  const tls = { authority: '/ca.crt', clientCertificate, mutual: true };
+  const tls = { authority: '/ca.crt', own, mutual: true };
   const [node] = found('mutual').nodes;
   const command = node && discoveredCliCommand(node, true, { login, tls });
   const files = ['--tls', '--cacert', '/ca.crt', '--cert', '/c.crt', '--key', '/c.key'];

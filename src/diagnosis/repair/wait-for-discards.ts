@@ -1,4 +1,5 @@
 import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
+import { joinNames } from '../../core/model/node-names';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { cancelableDelay } from '../../core/wait';
@@ -31,7 +32,7 @@ export async function waitForDiscards(
     const pending = overwrites.filter((one) => isBlocked(one) && !isOverwriteSettled(one, topology));
     const nodes = topology.nodes.filter(({ id }) => pending.some(({ node }) => node === id));
     if (nodes.length === 0) return;
-    const names = nodes.map(({ name }) => name).join(', ');
+    const names = joinNames(nodes);
     const isSynchronizing = nodes.some(
       ({ answer }) =>
         answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.syncInProgress,

@@ -1,7 +1,8 @@
 /** The input of the checks of the next start: the files, and the servers if there are any. */
 
 import { hasAllKeysOf, shareReplicationHistory } from '../../core/model/copies/compare-replies';
-import { isVersionAtLeast, serverVersionOf, versionInTag } from '../../core/model/images/server-version';
+import { lacks, type ServerCapability } from '../../core/model/images/server-capabilities';
+import { serverVersionOf, versionInTag } from '../../core/model/images/server-version';
 import type { ServerAuthRules } from '../../core/model/observed/evidence';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
@@ -178,12 +179,15 @@ export class CheckContext {
     return parent === undefined ? start.isBehindShell === true : /^(ba|da|a)?sh$|\.sh$/.test(parent);
   }
 
-  /** A server that does not run is taken to be as new as the others, or else as its image's tag says. */
-  isAtLeast({ node, baseImage }: ComposeMember, major: number, minor: number): boolean {
+  /**
+   * A server that does not run is taken to be as new as the others, or else as its image's tag says. If neither tells
+   * its version, it is taken to have the capability.
+   */
+  supports({ node, baseImage }: ComposeMember, capability: ServerCapability): boolean {
     const [version = versionInTag(baseImage)] = [node, ...this.runningNodes].flatMap((one) =>
       one && 'server' in one.answer ? (serverVersionOf(one.answer.server) ?? []) : [],
     );
-    return !version || isVersionAtLeast(version, major, minor);
+    return !lacks(version, capability);
   }
 
   /** Refers to a password as the user does. Whether it may be spelled out in a file is decided with each edit. */

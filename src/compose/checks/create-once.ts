@@ -40,14 +40,14 @@ export function missingCreatorProblems(context: CheckContext): ComposeProblem[] 
   const masterCount = context.data.filter(({ node }) => node && selfPeer(node)?.slots.length).length;
   const replicasPerMaster = Math.floor(context.data.length / (masterCount || 3)) - 1;
   const isSingleNode = context.data.length === 1;
-  const needsIp = !isSingleNode && !context.isAtLeast(member, 7, 0);
+  const needsIp = !isSingleNode && !context.supports(member, 'cliClusterHostnames');
   const addresses = context.data.map((one) =>
     addressChooserOf(context).findAddress({ ...member, service: { ...service } }, one, { needsIp }),
   );
   const password = clusterPasswordWord(context);
   const [secret] = password ? context.secretFor(password).forms.filter((form) => !form.startsWith('$$')) : [];
   const canAddCreator =
-    context.isAtLeast(member, 5, 0) &&
+    context.supports(member, 'cliCluster') &&
     !isScaled(member, context.setup) &&
     addresses.every((one) => one && (!needsIp || isIpAddress(one.host))) &&
     !member.node?.tls &&

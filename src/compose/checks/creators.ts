@@ -295,7 +295,7 @@ function wrongNodeProblem(
       : undefined;
   if (busProblem) return { ...common, ...busProblem };
   // Before Redis 7, redis-cli passes a name on to CLUSTER MEET, which rejects it.
-  const needsIp = !context.isAtLeast(member, 7, 0);
+  const needsIp = !context.supports(member, 'cliClusterHostnames');
   if (kind === 'fixed' || kind === 'unknown' || (kind === 'name' && !needsIp)) return undefined;
   const isUncertain = !isDecidedByFiles(context, member, host);
   const intendedMember = reachedMember ?? findServiceByHost(context, member, host) ?? context.data[position];
@@ -347,7 +347,7 @@ function wrongBusPortProblem(
     !isDirect ||
     !(Number(busPort) > 0) ||
     Number(busPort) === realBusPort ||
-    !context.isAtLeast(member, 7, 0)
+    !context.supports(member, 'cliClusterBusPort')
   )
     return undefined;
   const value = `${host}:${port ?? mainPortOf(firstNode)}`;

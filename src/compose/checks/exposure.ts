@@ -55,7 +55,8 @@ function bindsLoopbackOnly({ start }: ServerMember): boolean {
 const isInProtectedMode = (member: ServerMember, context: CheckContext): boolean =>
   settingText(member, 'protected-mode')?.toLowerCase() === 'yes' &&
   mayNeedNoPassword(member) &&
-  (effectiveSetting(member.start, 'bind') === undefined || context.isAtLeast(member, 7, 0));
+  (effectiveSetting(member.start, 'bind') === undefined ||
+    context.supports(member, 'protectedModeDespiteBind'));
 
 /** A server's ports that are published on any address but loopback, also by the service whose network it shares. */
 const publicPorts = (member: ServerMember, context: CheckContext): ServicePort[] =>

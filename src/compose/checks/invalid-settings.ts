@@ -3,6 +3,7 @@
 import { isBoundLocally, isIpAddress } from '../../core/model/addresses/addresses';
 import { canonicalDirectiveName } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS, type SettingSyntax } from '../../core/model/config/known-settings';
+import { supports } from '../../core/model/images/server-capabilities';
 import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
 import { isKnownWord } from '../../core/startup/unknown-text';
@@ -62,7 +63,8 @@ function trailingCommentProblem(
       i >= firstIndex && value.startsWith('#') && outerSpan?.start === chars[0]?.spans[0]?.start,
   );
   // Before Redis 7, a server skips a `save` line that has more words.
-  const isSkipped = writtenName === 'save' && (versionInTag(member.baseImage)?.major ?? 0) < 7;
+  const isSkipped =
+    writtenName === 'save' && !supports(versionInTag(member.baseImage), 'strictSaveDirective');
   if (
     origin.kind !== 'line' ||
     commentIndex < 0 ||

@@ -327,7 +327,7 @@ function mayFailLookup(context: CheckContext, member: ServerMember, master: Comp
   const { dependsOn, resolvedValues } = member.service;
   const mayWaitForMaster =
     dependsOn.size > 0 || resolvedValues.has('restart') || member.start.isBehindShell !== false;
-  return context.isAtLeast(member, 6, 2)
+  return context.supports(member, 'sentinelHostnames')
     ? mayFailOver(context)
     : !mayWaitForMaster && member.service !== master.service;
 }
@@ -431,7 +431,7 @@ function blockingLookupProblem(
   member: ServerMember,
   masterName: string,
 ): ProblemDetails {
-  if (!context.isLive && !context.isAtLeast(member, 6, 2))
+  if (!context.isLive && !context.supports(member, 'sentinelHostnames'))
     return {
       rule: 'hostname-lookup',
       isUncertain: true,
@@ -491,7 +491,7 @@ export function resolveHostnamesProblems(context: CheckContext): ComposeProblem[
     );
     const mayResolve =
       settingText(member, 'sentinel resolve-hostnames')?.toLowerCase() === 'yes' ||
-      !context.isAtLeast(member, 6, 2);
+      !context.supports(member, 'sentinelHostnames');
     if (!member.start.isSentinel || !host || mayResolve) return [];
     return asProblems(member, {
       rule: 'sentinel-resolve-hostnames',

@@ -20,7 +20,7 @@ export const permissionProblems = (context: CheckContext): ComposeProblem[] =>
   ]);
 
 const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
-  imageNamed(member.baseImage)?.product === 'redis' && context.isAtLeast(member, 8, 0);
+  imageNamed(member.baseImage)?.product === 'redis' && context.supports(member, 'selectiveEntryPoint');
 
 /** Whether the official entry point gives up root for the server. Before Redis 8, it does not for `redis-sentinel`. */
 function dropsRoot(context: CheckContext, member: ServerMember): boolean {

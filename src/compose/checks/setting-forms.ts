@@ -2,6 +2,7 @@
  * Compares a line with the settings that real servers take. No message here quotes a value, because any value may be a
  * password.
  */
+
 import {
   isModuleSetting,
   KNOWN_SETTINGS,
@@ -9,7 +10,8 @@ import {
   NEWEST_KNOWN_VERSIONS,
   valuesOfLaterReleases,
 } from '../../core/model/config/known-settings';
-import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
+import { isVersionAtLeast, parseRelease, versionInTag } from '../../core/model/images/server-version';
 import { isSecretName } from '../../core/model/mask';
 import { type Text, text } from '../../core/model/text';
 import { spanOf } from '../../core/startup/traced';
@@ -129,7 +131,7 @@ const SPECIAL_VALUE_CHECKS: Readonly<
   // Before Redis 7, a server skips such a line.
   save: (values, { baseImage }) =>
     values.join('') !== '' &&
-    (versionInTag(baseImage)?.major ?? 0) >= 7 &&
+    supports(versionInTag(baseImage), 'strictSaveDirective') &&
     (values.length % 2 === 1 || values.some((one) => !/^\d+$/.test(one)))
       ? text('Give pairs of seconds and changes, as in “save 900 1”.')
       : undefined,
@@ -138,7 +140,7 @@ const SPECIAL_VALUE_CHECKS: Readonly<
 /** A warning, because an image of that tag may have been built with more. */
 export function newerSettingProblem(member: ServerMember, line: TracedDirective): ProblemDetails | undefined {
   const { name } = splitDirective(line);
-  const [major = 0, minor = 0] = KNOWN_SETTINGS.get(name)?.after?.split('.').map(Number) ?? [];
+  const { major = 0, minor = 0 } = parseRelease(KNOWN_SETTINGS.get(name)?.after ?? '') ?? {};
   const version = versionInTag(member.baseImage);
   if (version?.product !== 'redis' || isVersionAtLeast(version, major, minor + 1) || major === 0)
     return undefined;

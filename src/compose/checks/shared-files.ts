@@ -19,7 +19,7 @@ function dataFilePath(context: CheckContext, member: ServerMember): string | und
     return settingText(member, 'save') === ''
       ? undefined
       : resolveContainerPath(dataFolder(member), settingOr('dbfilename', 'dump.rdb'));
-  const folder = context.isAtLeast(member, 7, 0) ? settingOr('appenddirname', 'appendonlydir') : '.';
+  const folder = context.supports(member, 'multiPartAof') ? settingOr('appenddirname', 'appendonlydir') : '.';
   return resolveContainerPath(
     dataFolder(member),
     `${folder}/${settingOr('appendfilename', 'appendonly.aof')}`,

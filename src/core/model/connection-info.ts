@@ -1,6 +1,7 @@
 import { ANNOUNCED_LOOPBACK, publishedAt } from './addresses/addresses';
 import { selfPeer } from './cluster-facts';
 import { monitoredMasterName } from './health/node-health';
+import { lacks } from './images/server-capabilities';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { sharesNetwork, type UserName } from './spec';
 import { hostOf, observedRole, shardNodesOf, topologyStructure, usesTls } from './topology';
@@ -106,9 +107,7 @@ export function connectionInfo(
     natMap: mappingsOf(dataNodes),
     sentinelMap: mappingsOf(sentinels),
     containerMap: snapshot.shape === 'cluster' ? mappingsOf(dataNodes, containerAddressOf) : [],
-    lacksUsers: dataNodes.some(
-      ({ answer }) => 'server' in answer && Number.parseInt(answer.server.version, 10) < 6,
-    ),
+    lacksUsers: dataNodes.some(({ answer }) => 'server' in answer && lacks(answer.server, 'acl')),
     user: snapshot.spec?.auth === 'users' ? APP_USER : undefined,
     readOnly: snapshot.spec?.appRights === 'readOnly',
     password,

@@ -1,5 +1,7 @@
 import { Socket } from 'node:net';
 import pLimit from 'p-limit';
+import { lacks, supports } from '../model/images/server-capabilities';
+import { parseInfo, parseServerFacts } from '../model/parse/info';
 import { timeLimits } from '../time-limits';
 import type { RouteName, ServerTarget } from './dial';
 import { DNS_LOOKUP_TIMEOUT_MS, LookupStalls } from './lookup-stalls';
@@ -120,7 +122,8 @@ export class NodeConnection {
    */
   async #publishesPassword(): Promise<boolean> {
     if (!(await this.target.login?.())?.isOptional) return false;
-    return /^redis_version:6\./m.test(String(await this.run(['INFO', 'server'])));
+    const server = parseServerFacts(parseInfo(String(await this.run(['INFO', 'server']))));
+    return supports(server, 'acl') && lacks(server, 'sentinelRedactsPassword');
   }
 
   /**

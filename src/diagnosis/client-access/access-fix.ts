@@ -12,6 +12,7 @@ import {
   remoteHostOf,
 } from '../../core/model/addresses/addresses';
 import { connectionInfo, formatHostPort, natMapOf } from '../../core/model/connection-info';
+import { lacks, type ServerCapability, supports } from '../../core/model/images/server-capabilities';
 import type {
   AccessVerdict,
   ClientAccessFix,
@@ -207,16 +208,12 @@ function recipeFor(host: string, walk: ClientWalk, topology: TopologySnapshot): 
   };
 }
 
-/** Whether all servers that report their product are Valkey of this major version or later. */
-const isAllValkeySince = ({ nodes }: TopologySnapshot, minMajorVersion: number): boolean =>
-  nodes.every(
-    ({ answer }) =>
-      !('server' in answer) ||
-      (answer.server.product === 'valkey' && Number.parseInt(answer.server.version, 10) >= minMajorVersion),
-  );
+/** Nodes that do not respond are left out. */
+const allServersSupport = ({ nodes }: TopologySnapshot, capability: ServerCapability): boolean =>
+  nodes.every(({ answer }) => !('server' in answer) || supports(answer.server, capability));
 
 const supportsHostnames = ({ answer }: NodeSnapshot): boolean =>
-  !('server' in answer && Number.parseInt(answer.server.version, 10) < 7);
+  !('server' in answer && lacks(answer.server, 'clusterAnnounceHostname'));
 
 const announcesOwnPort = (node: NodeSnapshot): boolean =>
   Number(settingValueOf(node, 'cluster-announce-port') ?? node.port) === node.port;
@@ -226,7 +223,7 @@ const announcesOwnPort = (node: NodeSnapshot): boolean =>
  */
 function canAnnounceToClientsOnly(walk: ClientWalk, topology: TopologySnapshot): boolean {
   const { nodes, origin } = topology;
-  if (isAllValkeySince(topology, 9)) return true;
+  if (allServersSupport(topology, 'clusterAnnounceClientPort')) return true;
   const externalPortOf = (node: NodeSnapshot): number | undefined =>
     origin === 'address' ? findReachableAddress(walk, node)?.port : node.container?.publishedPort;
   const isUsable = (node: NodeSnapshot): boolean =>
@@ -260,10 +257,10 @@ const APPLIES_AT_ONCE_NOTE = text(
 function clientsOnlyRecipe(host: string, ports: HostPorts, topology: TopologySnapshot): AccessRecipe {
   // Our own operations tell by the host name where a cluster's clients are.
   const canAnnounceClientIp =
-    isAllValkeySince(topology, 8) &&
+    allServersSupport(topology, 'clusterAnnounceClientIp') &&
     topology.origin !== 'created' &&
     (host === HOST_IP_PLACEHOLDER || /^[\d.]+$/.test(host));
-  const canAnnounceClientPort = isAllValkeySince(topology, 9);
+  const canAnnounceClientPort = allServersSupport(topology, 'clusterAnnounceClientPort');
   return {
     changeOf: (node) => {
       const { port, publish } = ports.hostPortFor(

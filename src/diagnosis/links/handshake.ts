@@ -2,6 +2,7 @@
 
 import { hasDownFlag } from '../../core/model/answers/peer-reports';
 import { mountBlockingRewrite } from '../../core/model/config/data-files';
+import { supports } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
 import {
   describeAuthRules,
@@ -167,8 +168,7 @@ export function isInProtectedMode(node: NodeSnapshot): boolean {
     accessOf(node)?.unnamed !== 'open'
   )
     return false;
-  // Before 7.0, any bind setting turns protected mode off.
-  return Number.parseInt(answer.server.version, 10) >= 7 || !settingValueOf(node, 'bind');
+  return supports(answer.server, 'protectedModeDespiteBind') || !settingValueOf(node, 'bind');
 }
 
 export function protectionMismatch({ kind, from, to }: NodeLink): LinkMismatch | undefined {

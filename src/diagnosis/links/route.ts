@@ -1,6 +1,7 @@
 // Checks of whether a connection arrives at its target.
 
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
+import { lacks } from '../../core/model/images/server-capabilities';
 import { classifyAddress } from '../../core/model/rules/address-kind';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
 import { idsOf, observationLine } from '../../core/model/rules/rule';
@@ -53,7 +54,7 @@ export function networkMismatch(link: NodeLink, snapshot: TopologySnapshot): Lin
 /** Replicas and cluster nodes fall back to any source address. Sentinels do not. */
 export function sourceMismatch({ from, to }: NodeLink): LinkMismatch | undefined {
   // Before 7.0, which added bind-source-addr, connections come from the first address of the bind line.
-  const usesBind = 'server' in from.answer && Number.parseInt(from.answer.server.version, 10) < 7;
+  const usesBind = 'server' in from.answer && lacks(from.answer.server, 'bindSourceAddr');
   const source = usesBind ? boundAddresses(from)[0] : settingValueOf(from, 'bind-source-addr');
   if (from.intended !== 'sentinel' || !source || !haveSeparateLoopbacks(from, to)) return undefined;
   if (source === '0.0.0.0' || source.includes(':') || isOwnHost(from, source)) return undefined;

@@ -1,9 +1,11 @@
 /**
  * An address that the engine has assigned may be different at the next start. This file finds hosts that stay the same.
  */
+
 import { isIpAddress } from '../../core/model/addresses/addresses';
 import { lastEighthOfSubnet } from '../../core/model/addresses/subnets';
-import { isVersionAtLeast, serverVersionOf } from '../../core/model/images/server-version';
+import { lacks } from '../../core/model/images/server-capabilities';
+import { serverVersionOf } from '../../core/model/images/server-version';
 import type { NetworkEvidence } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -146,7 +148,7 @@ export class LastingAddresses {
       isResolvable &&
       !savesAddresses &&
       !from.evidence?.lookup?.blocks &&
-      (!version || isVersionAtLeast(version, 6, 2)) &&
+      !lacks(version, 'sentinelHostnames') &&
       this.#nameOf(to).length <= MAX_NAME_LENGTH
     );
   }

@@ -1,4 +1,5 @@
 import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
+import { lacks } from '../../core/model/images/server-capabilities';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
@@ -423,7 +424,7 @@ const SETTING_TIMEOUT_MS = 10_000;
 
 /** Before Redis 7.0, a sentinel logs in with a new password only when it connects again, which a reset makes it do. */
 const needsResetForPassword = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'sentinel' && Number.parseInt(answer.server.version, 10) < 7;
+  answer.kind === 'sentinel' && lacks(answer.server, 'sentinelReconnectsOnNewPassword');
 
 /** Changes settings of a monitored master on each sentinel. */
 export function planSentinelSettings(

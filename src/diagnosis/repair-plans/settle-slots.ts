@@ -1,3 +1,4 @@
+import { supports } from '../../core/model/images/server-capabilities';
 import type { Repair } from '../../core/model/rules/remedy';
 import {
   eachSlot,
@@ -204,9 +205,8 @@ function closeSlotsSteps(
   });
 }
 
-/** CLUSTER ADDSLOTSRANGE and DELSLOTSRANGE need Redis 7.0. */
 const supportsSlotRanges = ({ node }: AddressedClusterMember) =>
-  node.answer.kind === 'data' && Number(node.answer.server.version.split('.')[0]) >= 7;
+  node.answer.kind === 'data' && supports(node.answer.server, 'slotRanges');
 
 function slotCommands(
   subcommand: 'ADDSLOTS' | 'DELSLOTS',

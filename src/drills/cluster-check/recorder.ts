@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
-import { parseInfo } from '../../core/model/parse/info';
+import { supports } from '../../core/model/images/server-capabilities';
+import { parseInfo, parseServerFacts } from '../../core/model/parse/info';
 import type { SentCommand } from '../../core/model/parse/monitor';
 import type { ByteString } from '../../core/model/slots/key-names';
 import {
@@ -59,7 +60,6 @@ export class MonitorRecorder {
     try {
       const positions = parseKeyPositions(await connection.run(['COMMAND'], timeLimits.stalledReply));
       const info = parseInfo(String(await connection.run(['INFO', 'server'], timeLimits.stalledReply)));
-      const version = Number.parseFloat(info.get('valkey_version') ?? info.get('redis_version') ?? '');
       const { redis, stream } = await openClient(target, timeLimits.stalledReply);
       // The client must have all its replies before the stream is taken from it.
       await withReplyTimeout(timeLimits.stalledReply, redis.ping()).catch((error: unknown) => {
@@ -70,7 +70,7 @@ export class MonitorRecorder {
         stream,
         connection,
         positions,
-        new ServerTraffic(report, version >= 7.4),
+        new ServerTraffic(report, supports(parseServerFacts(info), 'taggedSortPatterns')),
       );
       await Promise.all([recorder.#request('CLIENT LIST'), recorder.#request('MONITOR')]);
       return recorder;

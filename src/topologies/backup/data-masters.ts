@@ -2,6 +2,7 @@ import type { Engine } from '../../core/docker/engine';
 import { clusterViewOf, ownSlots } from '../../core/model/cluster-facts';
 import { Failure, requireExisting } from '../../core/model/failure';
 import { describeMissing } from '../../core/model/health/describe-missing';
+import { withoutPatchNumber } from '../../core/model/images/server-version';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -86,7 +87,7 @@ async function queryUntilMastersAnswer(
 }
 
 const releaseOf = ({ answer }: NodeSnapshot): string =>
-  answer.kind === 'data' ? `${answer.server.version.split('.', 2).join('.')} ${answer.server.product}` : '';
+  answer.kind === 'data' ? `${withoutPatchNumber(answer.server.version)} ${answer.server.product}` : '';
 
 /** Whether masters run different releases, as after an interrupted upgrade. */
 export const haveMixedReleases = (masters: readonly NodeSnapshot[]): boolean =>

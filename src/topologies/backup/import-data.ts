@@ -6,7 +6,7 @@ import { createVolume } from '../../core/docker/volumes/volumes';
 import { takeWorkLease } from '../../core/locks/work-lease';
 import type { BackupShard } from '../../core/model/backup';
 import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
-import { isVersionAtLeast, serverVersionOf } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -102,8 +102,7 @@ export function assertCanDecompress(masters: readonly NodeSnapshot[], sources: r
   for (const { name, answer } of masters) {
     if (!compressed || answer.kind !== 'data') continue;
     const { product, version } = answer.server;
-    const server = serverVersionOf(answer.server);
-    if (server?.product === 'valkey' && isVersionAtLeast(server, 9, 2)) continue;
+    if (supports(answer.server, 'lz4Snapshots')) continue;
     throw new Failure(
       text('{0} is compressed in a way that only Valkey 9.2 or later can load', compressed.name),
       {

@@ -1,5 +1,7 @@
 /** The one way to compare keys: each server digests them, and only those that differ are looked at again. */
 
+import { supports } from '../../core/model/images/server-capabilities';
+import { parseServerFacts } from '../../core/model/parse/info';
 import { ServerError } from '../../core/redis/reply';
 import {
   type ConnectedServer,
@@ -44,9 +46,9 @@ export async function probeComparisonSide(
   server: ConnectedServer,
   mayWritesBePaused: boolean,
 ): Promise<ComparisonSide> {
-  const hasExactExpiry =
-    Number.parseInt((await queryInfo(server, 'server')).get('redis_version') ?? '', 10) >= 7;
-  const commands: ScriptCommand[] = hasExactExpiry ? ['EVAL_RO'] : [];
+  const facts = parseServerFacts(await queryInfo(server, 'server'));
+  const hasExactExpiry = supports(facts, 'pexpireTime');
+  const commands: ScriptCommand[] = supports(facts, 'evalReadOnly') ? ['EVAL_RO'] : [];
   if (!mayWritesBePaused) commands.push('EVAL');
   for (const command of commands) {
     const [reply] = await tryInDatabase(server, 0, [[command, 'return 1', '0']]);

@@ -11,9 +11,9 @@ import { takeWorkLease, type WorkLease } from '../../core/locks/work-lease';
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import { subnetAddresses } from '../../core/model/addresses/subnets';
 import { assertChecks } from '../../core/model/checks';
-import { supportsAclRules } from '../../core/model/config/acl';
 import { COMPLETION_MARKER_FILE, DATA_DIR } from '../../core/model/config/node-paths';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { supports } from '../../core/model/images/server-capabilities';
 import { withUntestedVersionAdvice } from '../../core/model/images/untested-version';
 import {
   LockLost,
@@ -281,7 +281,7 @@ async function createNetworkAndPlan(
         ),
     readServerVersion(engine, spec.image, operation.signal),
   ]);
-  if (spec.auth === 'users' && !supportsAclRules(server))
+  if (spec.auth === 'users' && !supports(server, 'fineGrainedAcl'))
     throw new Failure(text('{0} is too old for users with restricted rights', spec.image), {
       why: server.full,
       next: text('Choose an image with Redis 7.0 or later, or a password instead of users.'),

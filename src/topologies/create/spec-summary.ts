@@ -1,7 +1,7 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
-import { supportsSentinelAcl } from '../../core/model/config/acl';
 import { describeReplicaCount, describeRoles } from '../../core/model/describe-roles';
 import { formatDuration } from '../../core/model/format';
+import { lacks } from '../../core/model/images/server-capabilities';
 import { versionInTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
 import type { AbsentMachine } from '../../core/model/snapshot';
@@ -108,8 +108,7 @@ export function specWarnings(spec: Spec, publishOn: string, machines?: readonly 
 export function exposureWarnings({ auth, shape, image }: Spec, publishOn: string): Text[] {
   if (isLoopback(publishOn)) return [];
   if (auth === 'none') return [text('Open to the network without a password.')];
-  const server = versionInTag(image);
-  if (shape !== 'sentinel' || !server || supportsSentinelAcl(server)) return [];
+  if (shape !== 'sentinel' || !lacks(versionInTag(image), 'sentinelAcl')) return [];
   return [
     text('Anyone on the network can reconfigure these sentinels. To close them, use Redis 6.2 or later.'),
   ];

@@ -2,7 +2,8 @@ import { sentinelPasswordLines } from '../../core/model/config/acl';
 import { explainDirective } from '../../core/model/config/explain-directive';
 import { CA_CERTIFICATE_PATH } from '../../core/model/config/node-paths';
 import { HOLDER_SCRIPT } from '../../core/model/config/shared-network';
-import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
+import type { ServerVersion } from '../../core/model/images/server-version';
 import { quoteConfigArg, quoteShellArg } from '../../core/model/quoting';
 import type { SlotRange } from '../../core/model/slot-ranges';
 import { type Text, text } from '../../core/model/text';
@@ -216,7 +217,7 @@ function clusterLines(blueprint: Blueprint): ScriptLine[] {
 }
 
 function addSlotsCommand(server: ServerVersion, slots: readonly SlotRange[]): string {
-  return isVersionAtLeast(server, 7, 0)
+  return supports(server, 'slotRanges')
     ? `CLUSTER ADDSLOTSRANGE ${slots.map(([a, b]) => `${a} ${b}`).join(' ')}`
     : `CLUSTER ADDSLOTS ${slots.map(([a, b]) => `$(seq ${a} ${b})`).join(' ')}`;
 }

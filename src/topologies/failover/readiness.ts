@@ -7,6 +7,8 @@ import {
   type ServerSettings,
 } from '../../core/model/config/server-settings';
 import { formatBytes } from '../../core/model/format';
+import { lacks } from '../../core/model/images/server-capabilities';
+import { withoutPatchNumber } from '../../core/model/images/server-version';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseServerFacts } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
@@ -53,7 +55,7 @@ function listeningProblem(
       bindAddresses.join(' '),
     );
   // Before Redis 7.0, any bind setting turns protected mode off.
-  const isExempt = bindAddresses.length > 0 && Number.parseInt(parseServerFacts(info).version, 10) < 7;
+  const isExempt = bindAddresses.length > 0 && lacks(parseServerFacts(info), 'protectedModeDespiteBind');
   if (config.get('protected-mode') === 'yes' && users?.get('default')?.includes('nopass') && !isExempt)
     return text(
       '{0} is in protected mode, so it would refuse its replicas. Set a password on it, or turn off protected-mode.',
@@ -220,7 +222,7 @@ export function describeAccessLosses(master: FailoverParticipant, to: FailoverPa
 /** Such as `redis 7.0`. */
 function releaseOf({ info }: FailoverParticipant): string {
   const { product, version } = parseServerFacts(info);
-  return `${product} ${version.split('.', 2).join('.')}`;
+  return `${product} ${withoutPatchNumber(version)}`;
 }
 
 /** Settings of a master that its clients notice, or on which their data depends. */

@@ -1,5 +1,6 @@
 import { readLogTail } from '../../core/docker/containers/logs';
 import { errorMessage, isFailure, warnOnError } from '../../core/model/failure';
+import { supports } from '../../core/model/images/server-capabilities';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
 import { RUN_START_PATTERN } from '../../core/model/parse/last-run';
@@ -152,16 +153,9 @@ export function parseElections(log: string, nowMs: number): ClusterElection[] {
   return elections;
 }
 
-function isValkeySince({ product, version }: ServerFacts, major: number, minor: number): boolean {
-  const [serverMajor = 0, serverMinor = 0] = version.split('.').map(Number);
-  return product === 'valkey' && (serverMajor > major || (serverMajor === major && serverMinor >= minor));
-}
+const hasCandidateTimer = (server: ServerFacts): boolean => !supports(server, 'resetsElectionTimer');
 
-/** Valkey 8.0 resets a replica's timer when it gets another master (valkey#782). */
-const hasCandidateTimer = (server: ServerFacts): boolean => !isValkeySince(server, 8, 0);
-
-/** Valkey 8.1 always votes in a manual failover. */
-const hasVoterTimer = (server: ServerFacts): boolean => !isValkeySince(server, 8, 1);
+const hasVoterTimer = (server: ServerFacts): boolean => !supports(server, 'alwaysVotesInManualFailover');
 
 /** Votes are cast a moment after they were requested. */
 const VOTE_TOLERANCE_MS = 300;

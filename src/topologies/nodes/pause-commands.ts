@@ -1,4 +1,4 @@
-import { isVersionAtLeast } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { RedisCommand } from './commands';
 
@@ -35,9 +35,7 @@ export const UNPAUSE_COMMAND: RedisCommand = ['CLIENT', 'UNPAUSE'];
  * undefined if neither works.
  */
 export function pauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): PauseMethod | undefined {
-  const { product, version } = answer.kind === 'data' ? answer.server : {};
-  const [major = 0, minor = 0] = (version ?? '').split('.').map(Number);
-  const server = { product: product ?? 'redis', major, minor, full: version ?? '' };
-  if (isVersionAtLeast(server, 6, 2)) return 'pause';
-  return isVersionAtLeast(server, 5, 0) ? 'refuse' : undefined;
+  if (answer.kind !== 'data') return undefined;
+  if (supports(answer.server, 'clientPauseWrite')) return 'pause';
+  return supports(answer.server, 'replicaTerminology') ? 'refuse' : undefined;
 }

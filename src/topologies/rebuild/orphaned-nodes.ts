@@ -2,7 +2,11 @@ import { startHelperContainer } from '../../core/docker/containers/helper-contai
 import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
 import { COMPLETION_MARKER_FILE, DATA_DIR } from '../../core/model/config/node-paths';
-import { parseServerVersion, type ServerVersion } from '../../core/model/images/server-version';
+import {
+  parseServerVersion,
+  type ServerVersion,
+  serverVersionOf,
+} from '../../core/model/images/server-version';
 import type { OperationContext } from '../../core/model/operation-context';
 import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 import { text } from '../../core/model/text';
@@ -62,9 +66,9 @@ export async function readOrphanedNode(
 const FIRST_COMPRESSING_VERSION = 'valkey server v=9.2.0';
 
 function writerVersionOf(snapshot: Buffer | undefined): ServerVersion | undefined {
-  for (const product of ['valkey', 'redis']) {
+  for (const product of ['valkey', 'redis'] as const) {
     const version = snapshot && readRdbAuxField(snapshot, `${product}-ver`);
-    if (version) return parseServerVersion(`${product} server v=${version}`);
+    if (version) return serverVersionOf({ product, version });
   }
   return undefined;
 }

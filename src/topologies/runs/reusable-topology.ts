@@ -5,7 +5,7 @@ import { isFreeOnIpv6Loopback } from '../../core/docker/networks/ports';
 import { type ReuseOffer, readReuseOffers, writeReuseOffer } from '../../core/docker/records/reuse-offers';
 import { LeaseTaken } from '../../core/locks/lease';
 import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
-import { isVersionAtLeast } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -144,7 +144,7 @@ export async function reuseOrCreate(
   );
   try {
     // Older servers do not count subcommands, by which changes are noticed.
-    if (seed || !isVersionAtLeast(await readServerVersion(engine, spec.image, operation.signal), 7, 0)) {
+    if (seed || !supports(await readServerVersion(engine, spec.image, operation.signal), 'subcommandStats')) {
       onNote(
         text('Topologies with initial data (“seed”), or with a version older than Redis 7, are not reused.'),
       );

@@ -3,16 +3,16 @@
  * that. We can allow it, because the bus port is never published (docs/security.md). Earlier servers and Valkey exit if
  * they find the line.
  */
+
 import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
-import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
+import type { ServerVersion } from '../../core/model/images/server-version';
 
 export const BUS_PROTECTION_DIRECTIVE = 'cluster-bus-port-protected-mode';
 
 export const ALLOW_PLAIN_BUS = `${BUS_PROTECTION_DIRECTIVE} no`;
 
-/** Release candidates of 8.12 call themselves 8.11. */
-export const protectsBus = (server: ServerVersion): boolean =>
-  server.product === 'redis' && isVersionAtLeast(server, 8, 11);
+export const protectsBus = (server: ServerVersion): boolean => supports(server, 'clusterBusProtectedMode');
 
 const isDirectiveOn = (directive: string, conf: string): boolean =>
   lastDirectiveArgs(directive, parseDirectives(conf))?.[0]?.toLowerCase() === 'yes';

@@ -1,5 +1,6 @@
 import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
-import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
+import type { ServerVersion } from '../../core/model/images/server-version';
 import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { type ClusterSpec, nodeCount } from '../../core/model/spec';
@@ -60,7 +61,7 @@ export function nodesConfText(
   server: ServerVersion,
   tls: boolean,
 ): string {
-  const hasAuxFields = isVersionAtLeast(server, 7, 2);
+  const hasAuxFields = supports(server, 'nodesConfAuxFields');
   const textLines = lines.map((line) => {
     const aux = hasAuxFields ? `,,tls-port=${tls ? line.port : 0},shard-id=${line.shardId}` : '';
     const port = hasAuxFields && tls ? 0 : line.port;

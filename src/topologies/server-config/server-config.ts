@@ -6,7 +6,8 @@ import {
   sentinelUserLines,
 } from '../../core/model/config/acl';
 import { DATA_DIR } from '../../core/model/config/node-paths';
-import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
+import type { ServerVersion } from '../../core/model/images/server-version';
 import { configString } from '../../core/model/quoting';
 import { type Login, passwordForSentinels, type TopologySecrets } from '../../core/model/secrets';
 import {
@@ -47,7 +48,7 @@ export function dataNodeConf(
     'repl-diskless-load on-empty-db',
     ...PERSISTENCE_LINES[spec.persistence],
   ];
-  if (isVersionAtLeast(server, 7, 0)) lines.push('enable-debug-command local');
+  if (supports(server, 'enableDebugCommand')) lines.push('enable-debug-command local');
   if (spec.maxmemoryMb !== undefined) lines.push(`maxmemory ${spec.maxmemoryMb}mb`);
   lines.push(...dataAuthLines(spec, secrets, server));
   if (spec.shape === 'cluster') {

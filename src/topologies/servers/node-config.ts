@@ -6,7 +6,8 @@ import { applyConfigChange, type ConfigChange, changedDirectives } from '../../c
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { withMastersShardIds } from '../../core/model/config/shard-ids';
 import { Failure } from '../../core/model/failure';
-import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
+import type { ServerVersion } from '../../core/model/images/server-version';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -204,8 +205,9 @@ export function adaptConfigToImage(
     ].join(' ');
   });
   const lacksDebug =
-    !isVersionAtLeast(from.server, 7, 0) && !lines.some((line) => /^enable-debug-command /.test(line));
-  if (kind === 'data' && lacksDebug && isVersionAtLeast(to.server, 7, 0))
+    !supports(from.server, 'enableDebugCommand') &&
+    !lines.some((line) => /^enable-debug-command /.test(line));
+  if (kind === 'data' && lacksDebug && supports(to.server, 'enableDebugCommand'))
     adapted.push('enable-debug-command local');
   const adaptedConf = `${adapted.join('\n')}\n`;
   return kind === 'data' ? withBusSetting(adaptedConf, to.server) + to.moduleConf : adaptedConf;

@@ -1,9 +1,10 @@
 import { readContainerFile } from '../../core/docker/files/files';
 import { editContainerFile } from '../../core/docker/servers/start-server';
-import { sentinelPasswordLines, supportsSentinelAcl } from '../../core/model/config/acl';
+import { sentinelPasswordLines } from '../../core/model/config/acl';
 import { parseDirectives } from '../../core/model/config/directives';
 import { SENTINEL_CONF_PATH } from '../../core/model/config/node-paths';
 import { requireExisting, warnOnError } from '../../core/model/failure';
+import { supports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { clientAddressOf, OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
@@ -87,7 +88,9 @@ class SentinelSecurer {
     const isDefaultUserLine = ([name, user]: readonly string[]): boolean =>
       name === 'user' && user === 'default';
     const rules = parseDirectives(conf.toString('utf8')).find(isDefaultUserLine);
-    return (rules === undefined || admitsEveryone(rules)) && supportsSentinelAcl(await this.#serverVersion());
+    return (
+      (rules === undefined || admitsEveryone(rules)) && supports(await this.#serverVersion(), 'sentinelAcl')
+    );
   }
 
   /** Makes the sentinel accept and send the login, but takes no permission away yet. */

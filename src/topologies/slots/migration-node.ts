@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { causedBy, Failure } from '../../core/model/failure';
+import { supports } from '../../core/model/images/server-capabilities';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { includesSlot } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -150,11 +151,7 @@ export class MigrationNodes {
 
 /** Since Valkey 8, SETSLOT is replicated before it is executed (valkey#445). */
 export function replicatesSlots({ answer }: NodeSnapshot): boolean {
-  return (
-    answer.kind === 'data' &&
-    answer.server.product === 'valkey' &&
-    Number.parseInt(answer.server.version, 10) >= 8
-  );
+  return answer.kind === 'data' && supports(answer.server, 'replicatedSetSlot');
 }
 
 /** How often to retry when a replica is slow or restarting. */

@@ -2,6 +2,7 @@
 
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
+import { lacks } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
 import { hasProcess, isPaused } from '../../core/model/node-presence';
 import { LockLost } from '../../core/model/operation-context';
@@ -21,7 +22,6 @@ import { ShardReader } from '../newest-copy/shard-reader';
 import { queryInfo, scanKeys } from '../nodes/keyspace';
 import type { Remark } from '../nodes/remark';
 import { wrapServerError } from '../nodes/server-errors';
-import { DELETES_STRANDED_KEYS } from '../nodes/stranded-keys';
 import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import type { WriteBlocks } from '../write-pause/write-blocks';
@@ -127,7 +127,7 @@ export async function backUpStrandedKeys(task: Task, starting: readonly NodeSnap
     try {
       const server = await reader.contents.loadIntoTemporaryServer(node);
       const version = server && serverVersionOf(parseServerFacts(await queryInfo(server, 'server')));
-      if (!server || (version && !DELETES_STRANDED_KEYS.start(version))) continue;
+      if (!server || lacks(version, 'deletesStrandedKeysOnStart')) continue;
       let strandedCount = 0;
       for await (const { keys } of scanKeys(server, operation.signal))
         strandedCount += keys.filter((key) => !ownsSlot(keySlotOfBytes(key))).length;

@@ -1,4 +1,5 @@
-import { isVersionAtLeast, type ServerVersion } from '../images/server-version';
+import { supports } from '../images/server-capabilities';
+import type { ServerVersion } from '../images/server-version';
 import type { ServerAuthRules } from '../observed/evidence';
 import { configString } from '../quoting';
 import { passwordForSentinels, passwordProblem, SENTINEL_ADMIN } from '../secrets';
@@ -96,7 +97,7 @@ export function sentinelPasswordLines(
   server: ServerVersion,
   sentinelPassword: string = passwordForSentinels(password),
 ): string[] {
-  if (!supportsSentinelAcl(server)) return [];
+  if (!supports(server, 'sentinelAcl')) return [];
   const passwords = [...new Set([password, sentinelPassword])].map((one) => configString(`>${one}`));
   return [
     `user default on nopass ${guestRules(server).join(' ')}`,
@@ -106,9 +107,6 @@ export function sentinelPasswordLines(
   ];
 }
 
-/** Older sentinels exit on `user` lines. They can only refuse a client everything, or nothing. */
-export const supportsSentinelAcl = (server: ServerVersion): boolean => isVersionAtLeast(server, 6, 2);
-
 /** What a client may do on a sentinel without the password. Redis 6.2 checks even AUTH and HELLO against these rules. */
 const guestRules = (server: ServerVersion): string[] => [
   ...appAtSentinelRules(server),
@@ -116,7 +114,7 @@ const guestRules = (server: ServerVersion): string[] => [
   '+hello',
   '+command',
   '+sentinel|ckquorum',
-  ...(server.product === 'valkey' && isVersionAtLeast(server, 8, 0)
+  ...(supports(server, 'sentinelPrimaryCommands')
     ? ['get-primary-addr-by-name', 'primary', 'primaries'].map((command) => `+sentinel|${command}`)
     : []),
 ];
@@ -126,9 +124,6 @@ const userLineFormatter = (passwords: UserPasswords) => (name: UserName, rules: 
 
 const passwordRule = (password: string): string =>
   /^\w+$/.test(password) ? `>${password}` : configString(`>${password}`);
-
-/** Whether a server supports all the rules used here: `%R~` and individually allowed subcommands. */
-export const supportsAclRules = (server: ServerVersion): boolean => isVersionAtLeast(server, 7, 0);
 
 const SUBSCRIBE_RULES = ['+subscribe', '+psubscribe', '+unsubscribe', '+punsubscribe'];
 
@@ -179,10 +174,8 @@ function appRules(rights: AppRights, server: ServerVersion): string[] {
  */
 function replicationRules(shape: Shape, server: ServerVersion): string[] {
   const syncRules = ['-@all', '+ping', '+psync', '+replconf'];
-  if (shape !== 'cluster') return syncRules;
-  if (server.product === 'redis')
-    return isVersionAtLeast(server, 8, 4) ? [...syncRules, '+cluster|syncslots'] : syncRules;
-  if (!isVersionAtLeast(server, 9, 0)) return syncRules;
+  if (shape !== 'cluster' || !supports(server, 'atomicSlotMigration')) return syncRules;
+  if (server.product === 'redis') return [...syncRules, '+cluster|syncslots'];
   const importRules = ['+cluster|syncslots', '+select', '+@write', '+@transaction'];
   return ['~*', ...syncRules, ...importRules, '-flushall', '-flushdb', '-swapdb'];
 }
@@ -194,7 +187,7 @@ const HELLO_CHANNEL_RULES = ['resetchannels', '&__sentinel__:hello', '-@all'];
  * (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/).
  */
 function sentinelRules(server: ServerVersion): string[] {
-  const supportsCoordinatedFailover = server.product === 'valkey' && isVersionAtLeast(server, 9, 0);
+  const supportsCoordinatedFailover = supports(server, 'sentinelCoordinatedFailover');
   return [
     ...HELLO_CHANNEL_RULES,
     '+multi',
@@ -247,7 +240,7 @@ function appAtSentinelRules(server: ServerVersion): string[] {
 
 /** The CLIENT subcommands that client libraries send when they connect. */
 function clientHandshakeRules(server: ServerVersion): string[] {
-  const subcommands = ['setname', 'getname', 'id', ...(isVersionAtLeast(server, 7, 2) ? ['setinfo'] : [])];
+  const subcommands = ['setname', 'getname', 'id', ...(supports(server, 'clientSetInfo') ? ['setinfo'] : [])];
   return subcommands.map((command) => `+client|${command}`);
 }
 

@@ -1,5 +1,6 @@
 /** The settings and sentinel statements of Redis and Valkey. scripts/known-settings.ts makes the table from real servers. */
-import { isVersionAtLeast, type ServerVersion } from '../images/server-version';
+import { supports } from '../images/server-capabilities';
+import type { ServerVersion } from '../images/server-version';
 import table from './known-settings.json';
 
 /** As a count of values, this stands for all higher ones too. */
@@ -44,7 +45,7 @@ const SETTINGS_OF_LATER_RELEASES: readonly (SettingSyntax & { readonly names: st
 
 /** The words that a server takes for a setting besides those in the table. */
 export const valuesOfLaterReleases = (name: string, server: ServerVersion | undefined): string[] =>
-  name === 'rdbcompression' && server?.product === 'valkey' && isVersionAtLeast(server, 9, 2) ? ['lz4'] : [];
+  name === 'rdbcompression' && supports(server, 'lz4Snapshots') ? ['lz4'] : [];
 
 /** By the name in lower case, such as `appendonly` or `sentinel monitor`. */
 export const KNOWN_SETTINGS: ReadonlyMap<string, SettingSyntax> = new Map(

@@ -5,7 +5,8 @@
  * 127.0.0.1, and passes connections on over the container's network, so that a disconnect cuts them too.
  */
 
-import { isVersionAtLeast, type ServerVersion } from '../images/server-version';
+import { supports } from '../images/server-capabilities';
+import type { ServerVersion } from '../images/server-version';
 import { DATA_CONF_PATH, DATA_DIR } from './node-paths';
 
 /**
@@ -86,7 +87,7 @@ export const withoutRelay = (command: readonly string[]): string[] =>
 
 /** Whether the search module that comes with a server connects to the endpoints that nodes announce to clients. */
 export const bundledSearchNeedsRelay = (server: ServerVersion): boolean =>
-  server.product === 'redis' && isVersionAtLeast(server, 8, 0) && !isVersionAtLeast(server, 8, 9);
+  supports(server, 'bundledSearch') && !supports(server, 'searchIgnoresClientEndpoints');
 
 /**
  * Like {@link bundledSearchNeedsRelay}, by the version of the module `search`: 80213 is 8.2.13. Earlier versions search

@@ -5,30 +5,46 @@ export interface ServerVersion {
   readonly full: string;
 }
 
+/** The product and version that a server names in INFO, or in a snapshot. For Valkey that is `valkey_version`. */
+export interface ReportedVersion {
+  readonly product: ServerVersion['product'];
+  readonly version: string;
+}
+
+interface Release {
+  readonly major: number;
+  readonly minor: number | undefined;
+}
+
+/** The numbers at the start of a version such as `7.2.4`; undefined if it does not start with a number. */
+export function parseRelease(version: string): Release | undefined {
+  const [, major, minor] = /^(\d+)(?:\.(\d+))?/.exec(version) ?? [];
+  if (major === undefined) return undefined;
+  return { major: Number(major), minor: minor === undefined ? undefined : Number(minor) };
+}
+
+/** Undefined unless the version has a major and a minor number. */
+export function serverVersionOf({ product, version }: ReportedVersion): ServerVersion | undefined {
+  const release = parseRelease(version);
+  if (release?.minor === undefined) return undefined;
+  return { product, full: version, major: release.major, minor: release.minor };
+}
+
 /**
  * Parses the output of `redis-server --version` or `valkey-server --version`, such as "Redis server v=8.0.2 sha=…" or
  * "Valkey server v=9.1.2 sha=…"; undefined if it is neither.
  */
 export function parseServerVersion(output: string): ServerVersion | undefined {
-  const match = /\b(redis|valkey) server v=((\d+)\.(\d+)[^\s]*)/i.exec(output);
-  if (!match) return undefined;
-  const [, name = '', full = '', major, minor] = match;
-  const product = name.toLowerCase() === 'valkey' ? 'valkey' : 'redis';
-  return { product, full, major: Number(major), minor: Number(minor) };
+  const [, name = '', version = ''] = /\b(redis|valkey) server v=(\d\S*)/i.exec(output) ?? [];
+  return serverVersionOf({ product: name.toLowerCase() === 'valkey' ? 'valkey' : 'redis', version });
 }
 
-/** The version that a running server reports. */
-export const serverVersionOf = (facts: {
-  readonly product: string;
-  readonly version: string;
-}): ServerVersion | undefined => parseServerVersion(`${facts.product} server v=${facts.version}`);
+/** Turns `7.2.4` into `7.2`. */
+export const withoutPatchNumber = (version: string): string => version.split('.', 2).join('.');
 
-/**
- * Whether a server has at least this version. Works for both products, because Valkey continued Redis' numbering from
- * 7.2 on.
- */
-export function isVersionAtLeast(version: ServerVersion, major: number, minor: number): boolean {
-  return version.major > major || (version.major === major && version.minor >= minor);
+/** Compares with a version that comes from data. To find out what a server can do, use `server-capabilities.ts`. */
+export function isVersionAtLeast(release: Release, major: number, minor: number): boolean {
+  return release.major > major || (release.major === major && (release.minor ?? 0) >= minor);
 }
 
 export interface TaggedVersion extends ServerVersion {

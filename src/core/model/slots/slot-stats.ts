@@ -1,3 +1,4 @@
+import { supports } from '../images/server-capabilities';
 import { flatReplyToMap } from '../parse/sentinel';
 import { SLOT_COUNT } from '../slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
@@ -26,15 +27,12 @@ export interface SlotStats {
   readonly silent: readonly { readonly node: string; readonly why: string }[];
 }
 
-/** Whether any responding master supports per-slot statistics: Redis 8.2, Valkey 8.0 and later. */
+/** Whether any responding master supports per-slot statistics. */
 export function supportsSlotStats({ shape, nodes }: TopologySnapshot): boolean {
   if (shape !== 'cluster') return false;
-  return nodes.some((n) => {
-    if (n.answer.kind !== 'data' || observedRole(n) !== 'master') return false;
-    const { product, version } = n.answer.server;
-    const [major = 0, minor = 0] = version.split('.').map(Number);
-    return major > 8 || (major === 8 && (product === 'valkey' || minor >= 2));
-  });
+  return nodes.some(
+    (n) => n.answer.kind === 'data' && observedRole(n) === 'master' && supports(n.answer.server, 'slotStats'),
+  );
 }
 
 /** Whether a value received in a message is a {@link SlotStats}. */

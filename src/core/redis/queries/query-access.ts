@@ -2,6 +2,7 @@ import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseServerAccess } from '../../model/config/acl';
 import { aclPermits } from '../../model/config/acl-rules';
+import { lacks, supports } from '../../model/images/server-capabilities';
 import {
   type DeniedCommands,
   REPLICA_COMMANDS,
@@ -67,7 +68,7 @@ const ACL_CATEGORIES_INDEX = 6;
 
 /**
  * The commands that restricted users may not run. Undefined if the server does not say.
- * @param version the server's version
+ * @param version the server's `redis_version`, which is 7.2.4 for Valkey
  * @throws NoRoute, NoReply
  */
 export async function queryDeniedCommands(
@@ -78,7 +79,8 @@ export async function queryDeniedCommands(
 ): Promise<DeniedCommands[] | undefined> {
   const restricted = acl.filter((line) => !/ &\* (alldbs )?\+@all$/.test(line));
   const users = (parseServerAccess(restricted).users ?? []).slice(0, MAX_USERS);
-  if (version.startsWith('6.') && users.length > 0) {
+  const server = { product: 'redis', version } as const;
+  if (supports(server, 'acl') && lacks(server, 'aclDryRun') && users.length > 0) {
     const [commandEntries] = await connection.batch([commandInfoCommand(commands)]);
     if (!Array.isArray(commandEntries)) return undefined;
     return users.map((user) => {
@@ -88,7 +90,7 @@ export async function queryDeniedCommands(
         const categories = Array.isArray(entry) ? entry[ACL_CATEGORIES_INDEX] : undefined;
         return (
           Array.isArray(categories) &&
-          !aclPermits(rules.slice(2), command, categories.map(String), !version.startsWith('6.0.'))
+          !aclPermits(rules.slice(2), command, categories.map(String), supports(server, 'aclChannels'))
         );
       };
       return { user, commands: commands.filter(isDenied) };

@@ -1,4 +1,5 @@
-import { isVersionAtLeast, type ServerVersion, serverVersionOf } from '../../model/images/server-version';
+import { supports } from '../../model/images/server-capabilities';
+import { type ServerVersion, serverVersionOf } from '../../model/images/server-version';
 import type { SlotKeys, StrandedKeys } from '../../model/observed/evidence';
 import { parseClusterNodes } from '../../model/parse/cluster-nodes';
 import { parseInfo, parseServerFacts } from '../../model/parse/info';
@@ -36,10 +37,9 @@ export async function queryStrandedKeys(connection: NodeConnection): Promise<Str
     const version = serverVersionOf(server);
     // Asked alone first: thousands of refusals would bury other entries in the server's statistics.
     await connection.run(countCommand(0));
-    const isValkey = version?.product === 'valkey';
-    const hasStats = version !== undefined && isVersionAtLeast(version, 8, isValkey ? 0 : 2);
+    const hasStats = supports(version, 'slotStats');
     if (await (hasStats ? statsAddUp(connection) : countsAddUp(connection))) return NONE;
-    return version && !isValkey && isVersionAtLeast(version, 8, 4)
+    return supports(version, 'hidesStrandedKeys')
       ? await countHiddenKeys(connection)
       : await countForeignSlots(connection, version);
   } catch (error) {
@@ -114,7 +114,7 @@ async function countForeignSlots(
   connection: NodeConnection,
   version: ServerVersion | undefined,
 ): Promise<StrandedKeys> {
-  const hasJobs = version?.product === 'valkey' && isVersionAtLeast(version, 9, 0);
+  const hasJobs = supports(version, 'clusterGetSlotMigrations');
   let slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
   let stranded: SlotKeys[] | undefined;
   // The keys of a moving slot are stranded only between two checks, or one of the checks explains them.

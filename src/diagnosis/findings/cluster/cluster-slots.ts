@@ -1,3 +1,4 @@
+import { supports } from '../../../core/model/images/server-capabilities';
 import { joinNames } from '../../../core/model/node-names';
 import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import { countSlots, formatSlots, includesSlot, slotRangesWhere } from '../../../core/model/slot-ranges';
@@ -337,9 +338,6 @@ export const unevenReplicas = defineRule({
   },
 });
 
-/** The first major version in which nodes can announce a host name to clients (cluster-announce-hostname). */
-const MIN_HOSTNAME_VERSION = 7;
-
 export const unreachableRedirection = defineRule({
   id: 'unreachable-redirection',
   needs: ['cluster', 'container', 'config'],
@@ -383,5 +381,5 @@ function canBePublished({ nodes }: TopologySnapshot): boolean {
 function canAnnounceHostname({ answer, container, port, evidence }: NodeSnapshot): boolean {
   if (answer.kind !== 'data' || evidence?.engineIsAway !== false) return false;
   const isPortUnmapped = container?.publishedPort === undefined || container?.publishedPort === port;
-  return isPortUnmapped && Number.parseInt(answer.server.version, 10) >= MIN_HOSTNAME_VERSION;
+  return isPortUnmapped && supports(answer.server, 'clusterAnnounceHostname');
 }

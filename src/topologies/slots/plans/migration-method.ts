@@ -1,3 +1,4 @@
+import { lacks, supports } from '../../../core/model/images/server-capabilities';
 import { flatRepliesToMaps } from '../../../core/model/parse/sentinel';
 import { parseSlotJobState, type SlotJob } from '../../../core/model/parse/slot-jobs';
 import type { MigrationMethod, SlotMove } from '../../../core/model/slots/migration-progress';
@@ -14,20 +15,15 @@ export interface ChosenMethod {
 }
 
 /**
- * Servers can migrate whole slots from Valkey 9.0 (CLUSTER MIGRATESLOTS) and Redis 8.4 (CLUSTER MIGRATION IMPORT) on.
- */
-export function supportsAtomicMigration({ product, version }: ServerFacts): boolean {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return product === 'valkey' ? major >= 9 : major > 8 || (major === 8 && minor >= 4);
-}
-
-/**
  * Whether a server that rejects the keys of an atomic migration takes their slots all the same, whereupon the source
  * deletes them (redis/redis#16176, fixed in 8.12). Only min-replicas-to-write makes it reject them.
  */
-export function dropsRejectedKeys({ product, version }: ServerFacts): boolean {
-  const [major, minor = 0] = version.split('.').map(Number);
-  return product === 'redis' && major === 8 && minor >= 4 && minor < 12;
+export function dropsRejectedKeys(server: ServerFacts): boolean {
+  return (
+    server.product === 'redis' &&
+    supports(server, 'atomicSlotMigration') &&
+    lacks(server, 'failsMigrationOnRejectedKeys')
+  );
 }
 
 /**
@@ -42,7 +38,7 @@ export function chooseMoveMethod(snapshot: TopologySnapshot, moves: readonly Mov
   for (const node of involved) {
     const server = serverFactsOf(node);
     if (!server) return keyByKeyBecause(text('{0} does not report its version', node.name));
-    if (!supportsAtomicMigration(server))
+    if (!supports(server, 'atomicSlotMigration'))
       return keyByKeyBecause(
         text('{0} ({1} {2}) does not support atomic migration', node.name, server.product, server.version),
       );

@@ -15,7 +15,7 @@ const LINE = 'cluster-bus-port-protected-mode no\n';
 const CLUSTER = 'cluster-enabled yes\n';
 
 function server(name: string): ServerVersion {
-  const [product = '', version = ''] = name.split(' ');
+  const [product, version] = name.split(' ') as [ServerVersion['product'], string];
   return serverVersionOf({ product, version }) as ServerVersion;
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Cancelled } from '../../../../src/core/model/failure';
+import { supports } from '../../../../src/core/model/images/server-capabilities';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type {
   NodeAnswer,
@@ -10,10 +11,7 @@ import type {
 } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
 import { finishMigration } from '../../../../src/topologies/slots/close-migration';
-import {
-  chooseMoveMethod,
-  supportsAtomicMigration,
-} from '../../../../src/topologies/slots/plans/migration-method';
+import { chooseMoveMethod } from '../../../../src/topologies/slots/plans/migration-method';
 import {
   planSlotClosing,
   replacedImportingMasters,
@@ -142,7 +140,7 @@ describe('the method', () => {
 
   test('is atomic from Valkey 9.0 and Redis 8.4 on', () => {
     const can = (product: 'redis' | 'valkey', version: string) =>
-      supportsAtomicMigration(facts(product, version).server);
+      supports(facts(product, version).server, 'atomicSlotMigration');
     expect([can('redis', '8.2.1'), can('redis', '8.4.0'), can('redis', '10.0.0')]).toEqual([
       false,
       true,

@@ -1,6 +1,6 @@
 import type { ExerciseProgress } from './exercise-progress';
 import type { Failure } from './failure';
-import type { NodeEvidence } from './observed/evidence';
+import type { NodeEvidence } from './observed/evidence/node-evidence';
 import type { Partition, UnhealedPartition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
 import type { UnfinishedChange } from './observed/unfinished-change';

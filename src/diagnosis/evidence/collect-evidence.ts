@@ -1,66 +1,35 @@
 import { inspectContainer, readCpuUsage } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { readContainerFile } from '../../core/docker/files/files';
-import { readStartup, type Startup } from '../../core/docker/servers/read-startup';
-import { parseMaskedLog } from '../../core/known-passwords';
-import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
-import { parseDirectives } from '../../core/model/config/directives';
+import { readStartup } from '../../core/docker/servers/read-startup';
+import { selfPeer } from '../../core/model/cluster-facts';
 import { holdsIn } from '../../core/model/copies/take-down-record';
-import { errorMessage } from '../../core/model/failure';
-import {
-  type NodeEvidence,
-  type ObservedSettings,
-  pickObservedSettings,
-  type StrandedKeys,
-} from '../../core/model/observed/evidence';
-import { parseSentinelFile } from '../../core/model/parse/sentinel';
-import { pickStartupChoices } from '../../core/model/rules/owners-choice';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import {
-  masterOf,
-  observedRole,
-  otherNodesInContainer,
-  replicationOf,
-  requireContainer,
-} from '../../core/model/topology';
-import { passwordFingerprint } from '../../core/redis/queries/query-access';
-import { areNeighbors } from '../discovery/grouping/container-proximity';
+import { pickObservedSettings, type StrandedKeys } from '../../core/model/observed/evidence';
+import type { NodeEvidence } from '../../core/model/observed/evidence/node-evidence';
+import type { ServerEvidence } from '../../core/model/observed/evidence/server';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
 import { isTimingOut } from '../findings/containers/containers';
 import { findForeignSentinels } from '../findings/sentinel/foreign-sentinels';
-import { createsOnlyMasters } from '../repair-plans/create-cluster';
 import { readClientEvidence } from './client-evidence';
+import { isMeantAsMaster, readStrandedKeys } from './cluster-evidence';
 import {
   findUnreachableSearchPorts,
   readCertificateEvidence,
   readModulesEvidence,
   toContainerEvidence,
 } from './container-evidence';
+import { probeWritePause, readDataNodeEvidence } from './data-node-evidence';
+import { errorCountIncreases } from './error-counts';
 import type { EvidenceRound } from './evidence-round';
 import { findLeftoverContainer } from './leftover-containers';
-import { isMasterLinkDown, needsLog, readContainerOutput, readLogFile, toLogEvidence } from './log-evidence';
+import { readContainerLogEvidence, readPodLogEvidence } from './log-evidence';
 import { readLookupEvidence } from './lookup-evidence';
 import { findServersSharingData, findUnreadConfig, readOtherServer } from './mount-evidence';
-import type { InspectedContainer } from './mounts';
-import {
-  errorCountIncreases,
-  probeWritePause,
-  readServerEvidence,
-  readStrandedKeys,
-} from './server-evidence';
+import { readSentinelEvidence, readSentinelFileEvidence } from './sentinel-evidence';
+import { needsStartup, toStartupEvidence } from './startup-evidence';
+import { createTryRead } from './try-read';
 
 const UNKNOWN_STRANDED_KEYS: StrandedKeys = { kind: 'unknown' };
-
-/** Returns a wrapper under which a failed query leaves out its own piece of evidence, and no other. */
-function createTryRead(node: NodeSnapshot, round: EvidenceRound) {
-  return async <T>(label: string, read: () => Promise<T>): Promise<T | undefined> => {
-    try {
-      return await read();
-    } catch (error) {
-      round.log.debug(`evidence of ${node.name}, ${label}: ${errorMessage(error)}`);
-      return undefined;
-    }
-  };
-}
 
 /**
  * Gathers the evidence that findings need about one node. Whatever is not available is omitted, and the cause is
@@ -78,9 +47,12 @@ export async function gatherEvidence(
     tryRead('startup', () => readStartup(containerEngine, requireContainer(node).id));
   // Reading a container's files is the slowest part, so it begins at once if it is certain to be needed.
   const startupOfMaster = engine && isMaster ? tryReadStartup(engine) : undefined;
-  const [inspected, server, writesPaused, strandedKeys] = await Promise.all([
+  const [inspected, sentinel, dataNode, writesPaused, strandedKeys] = await Promise.all([
     engine && tryRead('container', () => inspectContainer(engine, requireContainer(node).id)),
-    tryRead('server', () => readServerEvidence(node, previous, round)),
+    node.answer.kind === 'sentinel' ? tryRead('server', () => readSentinelEvidence(node, round)) : undefined,
+    node.answer.kind === 'data'
+      ? tryRead('server', () => readDataNodeEvidence(node, previous, round))
+      : undefined,
     isMaster ? tryRead('pause', () => probeWritePause(node, round)) : undefined,
     isMaster && selfPeer(node)
       ? tryRead('keys', () => readStrandedKeys(node, previous, round)).then(
@@ -88,62 +60,43 @@ export async function gatherEvidence(
         )
       : undefined,
   ]);
-  const client = await tryRead('client', () => readClientEvidence(node, server?.evidence.settings, round));
-  const newErrors = errorCountIncreases(server?.evidence.errors, previous?.errors);
-  if (!engine) {
-    const serverOnlyEvidence = {
-      at: round.now(),
-      ...server?.evidence,
-      newErrors,
-      writesPaused,
-      strandedKeys,
-      client,
-    };
-    return {
-      ...serverOnlyEvidence,
-      ...(await readPodLogEvidence({ ...node, evidence: serverOnlyEvidence }, round)),
-    };
-  }
-  const hasSettings = server?.evidence.settings !== undefined || Boolean(server?.configFile);
-  const isFirstProcess = 'server' in node.answer && node.answer.server.processId === 1;
-  const startup =
-    isMaster ||
-    isMasterLinkDown(node) ||
-    !hasSettings ||
-    !isFirstProcess ||
-    sharesSentinelId(node, topology) ||
-    hasPossiblyIntendedSetting(node, server?.evidence.settings, topology)
-      ? await (startupOfMaster ?? tryReadStartup(engine))
-      : undefined;
-  const configPath = server?.configFile || startup?.configFile || configPathInArgs(inspected?.Args);
-  const baseEvidence: NodeEvidence = {
-    at: round.now(),
-    ...server?.evidence,
-    newErrors,
-    settings:
-      server?.evidence.settings ?? (startup?.isServer ? pickObservedSettings(startup.directives) : undefined),
+  const server: ServerEvidence = dataNode ?? sentinel?.evidence ?? {};
+  const queriedEvidence: Omit<NodeEvidence, 'at'> = {
+    ...sentinel?.evidence,
+    ...dataNode,
+    newErrors: errorCountIncreases(server.errors, previous?.errors),
     writesPaused,
     strandedKeys,
-    client,
-    startsAsMaster: startup?.persistence !== undefined && startup.follows === undefined,
-    startsWith:
-      startup?.isServer && !startup.mayStartSeveral ? pickStartupChoices(startup.directives) : undefined,
-    isStartedByHand: startup && !isFirstProcess && !startsNode(startup, node),
-    getsIdAtStart: startup?.getsIdAtStart,
-    followsAtStart: isMaster ? startup?.follows : undefined,
-    persistenceAtStart: isMaster ? startup?.persistence : undefined,
+    client: await tryRead('client', () => readClientEvidence(node, server.settings, round)),
+  };
+  if (!engine) {
+    const evidence: NodeEvidence = { at: round.now(), ...queriedEvidence };
+    return { ...evidence, ...(await readPodLogEvidence({ ...node, evidence }, round)) };
+  }
+  const hasSettings = server.settings !== undefined || Boolean(sentinel?.configFile);
+  const startup =
+    !hasSettings || needsStartup(node, server.settings, topology)
+      ? await (startupOfMaster ?? tryReadStartup(engine))
+      : undefined;
+  const configPath = sentinel?.configFile || startup?.configFile || configPathInArgs(inspected?.Args);
+  // A server that does not respond may have modules, too.
+  const mayHaveModules = dataNode ? Boolean(dataNode.loadedModules?.length) : node.answer.kind !== 'sentinel';
+  const baseEvidence: NodeEvidence = {
+    at: round.now(),
+    ...queriedEvidence,
+    settings: server.settings ?? (startup?.isServer ? pickObservedSettings(startup.directives) : undefined),
+    ...toStartupEvidence(node, startup),
     container: inspected && toContainerEvidence(inspected, round, node.port),
     sharesContainerWith: otherNodesInContainer(node, round.allNodes).map(({ name }) => name),
     ...(node.intended === 'sentinel' &&
       configPath !== undefined &&
       (await tryRead('file', () => readSentinelFileEvidence(engine, node, configPath)))),
     modules:
-      // Unknown for a server that does not respond.
-      inspected && (server?.hasModules ?? node.answer.kind !== 'sentinel')
+      inspected && mayHaveModules
         ? await tryRead('modules', () => readModulesEvidence(engine, inspected, node.answer.kind === 'data'))
         : undefined,
     searchMisses:
-      server && (await tryRead('search', () => findUnreachableSearchPorts(engine, node, server.evidence))),
+      dataNode && (await tryRead('search', () => findUnreachableSearchPorts(engine, node, dataNode))),
     certificate: round.hasOurCertificates
       ? await tryRead('certificate', () => readCertificateEvidence(engine, requireContainer(node).id))
       : undefined,
@@ -184,32 +137,6 @@ export async function gatherEvidence(
   };
 }
 
-async function readPodLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<Partial<NodeEvidence>> {
-  const { outputOf } = round;
-  const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
-  if (!outputOf || !node.pod || hasNoOutput || !needsLog(node, round.topology)) return {};
-  const output = await createTryRead(node, round)('log', () => outputOf(node.id));
-  return output === undefined ? { isLogUnreadable: true } : toLogEvidence(node, parseMaskedLog(output), []);
-}
-
-async function readContainerLogEvidence(
-  engine: Engine,
-  node: NodeSnapshot,
-  inspected: InspectedContainer | undefined,
-  round: EvidenceRound,
-): Promise<Partial<NodeEvidence>> {
-  if (!needsLog(node, round.topology)) return {};
-  // If the engine could not start the container, the log is from an earlier run.
-  const [startError] = parseMaskedLog(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
-  if (startError) return { fatalLine: startError.message };
-  const tryRead = createTryRead(node, round);
-  const [output, logFileEntries = []] = await Promise.all([
-    tryRead('log', () => readContainerOutput(engine, node)),
-    tryRead('log file', () => readLogFile(engine, node, inspected?.Config.WorkingDir ?? '')),
-  ]);
-  return output ? toLogEvidence(node, output, logFileEntries) : { isLogUnreadable: true };
-}
-
 /** A sentinel that monitors several masters is a node of several topologies. */
 const nodesOfOtherTopologies = ({ allNodes, topology }: EvidenceRound): NodeSnapshot[] =>
   allNodes.filter(
@@ -223,61 +150,6 @@ async function measureCpuUsage(engine: Engine, node: NodeSnapshot, { connectionT
   return sentinelStalls.isStalling ? undefined : readCpuUsage(engine, requireContainer(node).id);
 }
 
-const startsNode = (
-  { isServer, mayStartSeveral, expectedPort, otherPort }: Startup,
-  { port }: NodeSnapshot,
-): boolean => isServer && (mayStartSeveral || port === expectedPort || port === otherPort);
-
-async function readSentinelFileEvidence(
-  engine: Engine,
-  node: NodeSnapshot,
-  path: string,
-): Promise<Pick<NodeEvidence, 'file' | 'settings'>> {
-  const content = (await readContainerFile(engine, requireContainer(node).id, path))?.toString('utf8');
-  if (content === undefined) return {};
-  return {
-    file: parseSentinelFile(path, content, passwordFingerprint),
-    settings: pickObservedSettings(parseDirectives(content)),
-  };
-}
-
-const sharesSentinelId = ({ id, answer: ownAnswer }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
-  ownAnswer.kind === 'sentinel' &&
-  nodes.some(
-    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === ownAnswer.myId,
-  );
-
 /** The configuration file in a sentinel's command, for sentinels that do not respond. */
 const configPathInArgs = (args: readonly string[] | undefined): string | undefined =>
   args?.find((arg) => arg.startsWith('/') && arg.endsWith('.conf'));
-
-/**
- * Whether a replica has a setting that a finding excuses if it was configured on purpose. Reading the startup of every
- * replica would be slow.
- */
-function hasPossiblyIntendedSetting(
-  node: NodeSnapshot,
-  settings: ObservedSettings | undefined,
-  topology: TopologySnapshot,
-): boolean {
-  const replication = replicationOf(node);
-  if (topology.origin !== 'discovered' || replication?.role !== 'replica') return false;
-  const upstream = masterOf(node, topology);
-  return (
-    !replication.readOnly ||
-    settings?.['cluster-replica-no-failover'] === 'yes' ||
-    (upstream !== undefined && observedRole(upstream) === 'replica')
-  );
-}
-
-/** Whether a container beside a cluster node without slots creates the cluster without replicas. */
-function isMeantAsMaster(node: NodeSnapshot, { topology, rows }: EvidenceRound): boolean | undefined {
-  if (topology.origin !== 'discovered' || !selfPeer(node) || ownSlots(node).length > 0) return undefined;
-  const nodeRow = rows.find(({ facts }) => facts.id === node.container?.id);
-  return rows.some(
-    (row) =>
-      nodeRow !== undefined &&
-      (row === nodeRow || areNeighbors(nodeRow, row)) &&
-      createsOnlyMasters(row.command, topology.nodes.length),
-  );
-}

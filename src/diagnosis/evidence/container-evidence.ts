@@ -13,8 +13,9 @@ import type {
   ContainerEvidence,
   ModulesEvidence,
   NetworkEvidence,
-  NodeEvidence,
 } from '../../core/model/observed/evidence';
+import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
+import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { NODE_CERTIFICATE } from '../../topologies/server-config/tls';
 import type { EvidenceRound } from './evidence-round';
@@ -152,7 +153,7 @@ function findModuleLoadError(log: string): string | undefined {
 export async function findUnreachableSearchPorts(
   engine: Engine,
   { answer, container, port }: NodeSnapshot,
-  { searchVersion = 0, settings }: Pick<NodeEvidence, 'searchVersion' | 'settings'>,
+  { searchVersion = 0, settings }: DataNodeEvidence & ServerEvidence,
 ): Promise<number[] | undefined> {
   if (!searchVersionNeedsRelay(searchVersion) || settings?.['cluster-preferred-endpoint-type'] !== 'hostname')
     return undefined;

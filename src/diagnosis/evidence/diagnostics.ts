@@ -9,7 +9,7 @@ import { isNotResponding } from '../../core/model/health/node-health';
 import { displayStateOf, toDisplaySnapshot } from '../../core/model/health/shown-state';
 import type { Log } from '../../core/model/log';
 import type { ClientAccess } from '../../core/model/observed/client-access';
-import type { NodeEvidence } from '../../core/model/observed/evidence';
+import type { NodeEvidence } from '../../core/model/observed/evidence/node-evidence';
 import type { Examination, FailoverCondition } from '../../core/model/rules/examination';
 import type { Finding, FindingRule } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';

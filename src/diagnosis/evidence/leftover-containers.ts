@@ -3,13 +3,15 @@ import {
   isReplacementFor,
   nameBeforeSetAside,
 } from '../../core/docker/containers/container-row';
-import { isWithinPath, type LeftoverContainer, type NodeEvidence } from '../../core/model/observed/evidence';
+import { isWithinPath, type LeftoverContainer } from '../../core/model/observed/evidence';
+import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
+import type { EngineEvidence } from '../../core/model/observed/evidence/engine';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 
 /** The container that an interrupted recreation of a node's container has left; undefined if there is none. */
 export function findLeftoverContainer(
   { container, intended }: NodeSnapshot,
-  evidence: NodeEvidence,
+  evidence: DataNodeEvidence & EngineEvidence,
   rows: readonly ContainerRow[],
 ): LeftoverContainer | undefined {
   if (!container) return undefined;

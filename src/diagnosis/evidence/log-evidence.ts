@@ -4,19 +4,51 @@ import type { Engine } from '../../core/docker/engine';
 import { execInContainer } from '../../core/docker/exec/exec';
 import { readContainerFile } from '../../core/docker/files/files';
 import { parseMaskedLog } from '../../core/known-passwords';
-import type { NodeEvidence, ServerLogEntry } from '../../core/model/observed/evidence';
+import type { ServerLogEntry } from '../../core/model/observed/evidence';
+import type { LogEvidence } from '../../core/model/observed/evidence/log';
 import { MAX_LOG_LINES } from '../../core/model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterOf, requireContainer } from '../../core/model/topology';
 import { isRestarting } from '../findings/restarting';
 import { hasUnreachablePeer } from '../findings/sentinel/sentinel-reach';
 import { findFatalLine, findLastFatalLine, findLinkErrorLine } from '../logs/log-causes';
+import type { EvidenceRound } from './evidence-round';
+import type { InspectedContainer } from './mounts';
+import { createTryRead } from './try-read';
 
 export const isMasterLinkDown = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';
 
+/** @param node with its other evidence */
+export async function readPodLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<LogEvidence> {
+  const { outputOf } = round;
+  const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
+  if (!outputOf || !node.pod || hasNoOutput || !needsLog(node, round.topology)) return {};
+  const output = await createTryRead(node, round)('log', () => outputOf(node.id));
+  return output === undefined ? { isLogUnreadable: true } : toLogEvidence(node, parseMaskedLog(output), []);
+}
+
+/** @param node with its other evidence */
+export async function readContainerLogEvidence(
+  engine: Engine,
+  node: NodeSnapshot,
+  inspected: InspectedContainer | undefined,
+  round: EvidenceRound,
+): Promise<LogEvidence> {
+  if (!needsLog(node, round.topology)) return {};
+  // If the engine could not start the container, the log is from an earlier run.
+  const [startError] = parseMaskedLog(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
+  if (startError) return { fatalLine: startError.message };
+  const tryRead = createTryRead(node, round);
+  const [output, logFileEntries = []] = await Promise.all([
+    tryRead('log', () => readContainerOutput(engine, node)),
+    tryRead('log file', () => readLogFile(engine, node, inspected?.Config.WorkingDir ?? '')),
+  ]);
+  return output ? toLogEvidence(node, output, logFileEntries) : { isLogUnreadable: true };
+}
+
 /** Whether something is wrong with a node that its log may explain. @param node with its other evidence */
-export function needsLog(node: NodeSnapshot, topology: TopologySnapshot): boolean {
+function needsLog(node: NodeSnapshot, topology: TopologySnapshot): boolean {
   const { answer, container, evidence } = node;
   if (container?.state === 'paused' || container?.machineIsAway) return false;
   if (isRestarting(node) || isMasterLinkDown(node)) return true;
@@ -33,11 +65,11 @@ export function needsLog(node: NodeSnapshot, topology: TopologySnapshot): boolea
 }
 
 /** The end of a container's output. @throws Failure */
-export const readContainerOutput = async (engine: Engine, node: NodeSnapshot): Promise<ServerLogEntry[]> =>
+const readContainerOutput = async (engine: Engine, node: NodeSnapshot): Promise<ServerLogEntry[]> =>
   parseMaskedLog(await readLogTail(engine, requireContainer(node).id, MAX_LOG_LINES));
 
 /** The end of the file that a server logs to; empty if it logs to its output. @throws Failure */
-export async function readLogFile(
+async function readLogFile(
   engine: Engine,
   { container, evidence }: NodeSnapshot,
   workingDir: string,
@@ -60,11 +92,11 @@ export async function readLogFile(
 }
 
 /** Extracts what a node's output and log file say about its problem. */
-export function toLogEvidence(
+function toLogEvidence(
   node: NodeSnapshot,
   output: readonly ServerLogEntry[],
   logFileEntries: readonly ServerLogEntry[],
-): Pick<NodeEvidence, 'log' | 'fatalLine' | 'linkError'> {
+): LogEvidence {
   const log = logFileEntries.length > 0 ? logFileEntries : output;
   const findFatal = isRestarting(node) ? findLastFatalLine : findFatalLine;
   return {

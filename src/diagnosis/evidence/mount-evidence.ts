@@ -4,12 +4,10 @@ import { isFolder } from '../../core/docker/files/files';
 import { listCopiedPaths } from '../../core/docker/images/images';
 import type { Startup } from '../../core/docker/servers/read-startup';
 import { dataFilesOf, findMountOf, mountSourcePath } from '../../core/model/config/data-files';
-import {
-  isWithinPath,
-  type NodeEvidence,
-  type OtherServer,
-  type UnreadConfig,
-} from '../../core/model/observed/evidence';
+import { isWithinPath, type OtherServer, type UnreadConfig } from '../../core/model/observed/evidence';
+import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
+import type { EngineEvidence } from '../../core/model/observed/evidence/engine';
+import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { queryDataEvidence } from '../../core/redis/queries/query-evidence';
@@ -29,7 +27,7 @@ export async function findUnreadConfig(
   inspected: InspectedContainer,
   path: string | undefined,
   startup: Startup | undefined,
-  { configFile }: Partial<NodeEvidence> = {},
+  { configFile }: DataNodeEvidence,
 ): Promise<UnreadConfig | undefined> {
   const binds = inspectedMountsOf(inspected).filter(({ type }) => type === 'bind');
   const namedPath = configFile || path;
@@ -59,7 +57,7 @@ export async function findUnreadConfig(
 /** Other servers that mount this node's data folder. */
 export function findServersSharingData(
   node: NodeSnapshot,
-  evidence: NodeEvidence,
+  evidence: ServerEvidence & DataNodeEvidence & EngineEvidence,
   otherNodes: readonly NodeSnapshot[],
   { rows }: EvidenceRound,
 ): NodeSnapshot[] {

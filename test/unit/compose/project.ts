@@ -4,7 +4,7 @@ import { planNextStart } from '../../../src/compose/plan-patch';
 import { readProject } from '../../../src/compose/read/project';
 import { effectiveSetting } from '../../../src/compose/read/service-start';
 import { readComposeSetup } from '../../../src/compose/setup';
-import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
+import type { NodeEvidence } from '../../../src/core/model/observed/evidence/node-evidence';
 import type { NextStart } from '../../../src/core/model/observed/next-start';
 import type { Finding } from '../../../src/core/model/rules/rule';
 import type { ClusterView, NodeAnswer, NodeSnapshot } from '../../../src/core/model/snapshot';

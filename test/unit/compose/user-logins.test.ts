@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
+import type { NodeEvidence } from '../../../src/core/model/observed/evidence/node-evidence';
 import { config } from '../../fixtures/offline/broken';
 import { fixed } from './lint/project';
 import { compose, nextStart, patched, problemsOf, service } from './project';

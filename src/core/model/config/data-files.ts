@@ -1,9 +1,6 @@
-import {
-  type ContainerMount,
-  isWithinPath,
-  type NodeEvidence,
-  type ServerDataFile,
-} from '../observed/evidence';
+import { type ContainerMount, isWithinPath, type ServerDataFile } from '../observed/evidence';
+import type { DataNodeEvidence } from '../observed/evidence/data-node';
+import type { ServerEvidence } from '../observed/evidence/server';
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { observedRole } from '../topology';
@@ -28,7 +25,7 @@ export const mountSourcePath = (path: string, { source, subpath, destination }: 
 /** The files that a running server writes, or would load at its next start. Empty if its settings are unknown. */
 export function dataFilesOf(
   node: NodeSnapshot,
-  { config, settings }: Pick<NodeEvidence, 'config' | 'settings'>,
+  { config, settings }: DataNodeEvidence & ServerEvidence,
   mounts: readonly ContainerMount[],
 ): ServerDataFile[] {
   const { container } = node;

@@ -1,13 +1,16 @@
 import {
   type ConfigEvidence,
   type MonitoredMasterEvidence,
-  type NodeEvidence,
   pickObservedSettings,
   type ReplicationCounters,
   SENTINEL_PEER_COMMANDS,
   type ServerAuthRules,
   type SlotKeys,
 } from '../../model/observed/evidence';
+import type { AccessEvidence } from '../../model/observed/evidence/access';
+import type { DataNodeEvidence } from '../../model/observed/evidence/data-node';
+import type { SentinelEvidence } from '../../model/observed/evidence/sentinel';
+import type { ServerEvidence } from '../../model/observed/evidence/server';
 import { needsClusterRefresh, parseTimeSeriesUse } from '../../model/observed/time-series';
 import { commandCounts } from '../../model/parse/client-list';
 import { type Info, parseInfo } from '../../model/parse/info';
@@ -23,11 +26,6 @@ import {
   querySentinelUsers,
   wrongClientsIn,
 } from './query-records';
-
-type AccessEvidence = Pick<
-  NodeEvidence,
-  'access' | 'deniedCommands' | 'sentinelUsers' | 'aclLog' | 'errors' | 'isCertificateForServersOnly'
->;
 
 /** @param replies the replies to ACL LIST and ACL LOG */
 async function queryAccessEvidence(
@@ -58,7 +56,7 @@ async function queryAccessEvidence(
   };
 }
 
-interface DataEvidence extends Omit<NodeEvidence, 'at'> {
+interface DataNodeReplies extends ServerEvidence, DataNodeEvidence {
   /** Undefined if the server refuses CONFIG. */
   readonly config: ConfigEvidence | undefined;
   readonly counters: ReplicationCounters;
@@ -68,7 +66,7 @@ interface DataEvidence extends Omit<NodeEvidence, 'at'> {
 export async function queryDataEvidence(
   connection: NodeConnection,
   now: () => number,
-): Promise<DataEvidence> {
+): Promise<DataNodeReplies> {
   const [info, configReply, acl, modules, aclLog, commandStatsReply] = await connection.batch([
     ['INFO'],
     ['CONFIG', 'GET', '*'],
@@ -120,7 +118,7 @@ export async function queryDataEvidence(
 }
 
 /** Before Redis 7.0, all subcommands of CONFIG count as one, so our own CONFIG GET looks like a change. */
-function changesIn(commandStats: Info): NodeEvidence['changedSinceStart'] {
+function changesIn(commandStats: Info): DataNodeEvidence['changedSinceStart'] {
   const counts = commandCounts(commandStats);
   const hasRun = (...commands: string[]) =>
     ['config', 'config|resetstat', ...commands].some((command) => (counts.get(command)?.done ?? 0) > 0);
@@ -170,14 +168,14 @@ function configEvidence(config: ReadonlyMap<string, string>, access: ServerAuthR
   };
 }
 
-interface SentinelEvidence extends AccessEvidence {
+interface SentinelReplies extends AccessEvidence, SentinelEvidence {
   readonly monitored: readonly MonitoredMasterEvidence[];
   /** The path of its configuration file in its container; empty if there is none. */
   readonly configFile: string;
 }
 
 /** The masters a sentinel monitors, with their names and timeouts. @throws NoRoute, NoReply, ServerError */
-export async function querySentinelEvidence(connection: NodeConnection): Promise<SentinelEvidence> {
+export async function querySentinelEvidence(connection: NodeConnection): Promise<SentinelReplies> {
   const [info, masters, acl, aclLog] = await connection.batch([
     ['INFO'],
     ['SENTINEL', 'MASTERS'],

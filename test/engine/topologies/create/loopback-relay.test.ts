@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { startRelay } from '../../../../src/core/docker/networks/loopback-relay';
-import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
+import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';

@@ -1,4 +1,4 @@
-import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
+import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { FindingRule, RuleInput } from '../../../../src/core/model/rules/rule';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { findingLines } from '../../../../src/cli/diagnosis/finding-lines';
 import { nodeTableLines } from '../../../../src/cli/diagnosis/status-lines';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
-import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
+import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { logCommand, shellCommandFor } from '../../../../src/diagnosis/findings/next-step';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
+import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';

@@ -1,0 +1,12 @@
+import type { ServerLogEntry } from '../evidence';
+
+/** What the log of a container or a pod says. It is read only if something is wrong with the server. */
+export interface LogEvidence {
+  /** The end of its log. */
+  readonly log?: readonly ServerLogEntry[] | undefined;
+  readonly isLogUnreadable?: true;
+  /** What the log or the engine says about why its server exited or did not start. */
+  readonly fatalLine?: string | undefined;
+  /** The last log line in which a replica without a link says why. */
+  readonly linkError?: string | undefined;
+}

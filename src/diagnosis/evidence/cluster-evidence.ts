@@ -1,0 +1,133 @@
+import { isIP } from 'node:net';
+import type { Engine } from '../../core/docker/engine';
+import { openTunnel } from '../../core/docker/exec/exec';
+import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
+import { errorMessage } from '../../core/model/failure';
+import type { ConfigEvidence, MisannouncedEvidence, StrandedKeys } from '../../core/model/observed/evidence';
+import type { ClusterEvidence } from '../../core/model/observed/evidence/cluster';
+import { openSlots } from '../../core/model/slots/slot-owners';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { sourceCan } from '../../core/model/sources';
+import { hostOf, keyCountOf, requireContainer } from '../../core/model/topology';
+import { NodeConnection } from '../../core/redis/connection';
+import { dialTcp } from '../../core/redis/dial';
+import { countKeysInSlots } from '../../core/redis/queries/query-evidence';
+import { queryStrandedKeys } from '../../core/redis/queries/query-stranded-keys';
+import { ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { areNeighbors } from '../discovery/grouping/container-proximity';
+import { createsOnlyMasters } from '../repair-plans/create-cluster';
+import type { EvidenceRound } from './evidence-round';
+
+/** Counts a cluster node's keys in doubtful slots, and tries its addresses. @throws NoRoute, NoReply, ServerError */
+export async function readClusterEvidence(
+  node: NodeSnapshot,
+  connection: NodeConnection,
+  config: ConfigEvidence | undefined,
+  round: EvidenceRound,
+): Promise<ClusterEvidence> {
+  const announcesOtherAddress = Object.keys(config?.announced ?? {}).length > 0;
+  return {
+    strayKeys: await countStrayKeys(node, connection, round),
+    addressReachable: round.engine && (await isReachable(node, round.engine)),
+    misannounced: announcesOtherAddress ? await probeAnnouncedAddress(node, round) : undefined,
+  };
+}
+
+/**
+ * The most slots whose keys are counted for a source that must not put load on its servers. Each slot takes a command.
+ */
+const MAX_SLOTS_WITHOUT_PROBING = 100;
+
+async function countStrayKeys(
+  node: NodeSnapshot,
+  connection: NodeConnection,
+  { doubtfulSlots, topology }: EvidenceRound,
+): Promise<ClusterEvidence['strayKeys']> {
+  if (sourceCan(topology, 'probe') || doubtfulSlots.length <= MAX_SLOTS_WITHOUT_PROBING)
+    return countKeysInSlots(connection, doubtfulSlots);
+  return keyCountOf(node) === 0 ? [] : undefined;
+}
+
+/**
+ * Whether this machine can reach a cluster node as a client running here would have to: at the address in redirections.
+ * As what a node says about its own address may be outdated, its container's address will do, too.
+ */
+async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean | undefined> {
+  if (!engine.local) return false;
+  let reachable: boolean | undefined;
+  for (const address of [{ ip: hostOf(node), port: node.port }, selfPeer(node)]) {
+    if (!address?.ip || reachable) continue;
+    try {
+      (await dialTcp(address.ip, address.port)).destroy();
+      reachable = true;
+    } catch {
+      reachable = false;
+    }
+  }
+  return reachable;
+}
+
+/**
+ * Reports what is at the address to which a cluster node sends clients; undefined if it may be the node itself. The
+ * address is tried from this machine and from another container, and one success is enough. No password is sent to an
+ * unknown server, so a server that requires one cannot be identified.
+ */
+async function probeAnnouncedAddress(
+  node: NodeSnapshot,
+  { engine, targetTo, topology }: EvidenceRound,
+): Promise<MisannouncedEvidence | undefined> {
+  const { id, ip = '', port = 0 } = selfPeer(node) ?? {};
+  const target = targetTo(node.id);
+  if (!engine || !target || isIP(ip) === 0) return undefined;
+  const { key, name, tls } = target;
+  const ownContainer = requireContainer(node);
+  const neighbor = topology.nodes.find(
+    ({ container }) => container?.state === 'running' && container.id !== ownContainer.id,
+  );
+  const tunnel = () => openTunnel(engine, requireContainer(neighbor ?? node).id, port, ip);
+  const probeResults: string[] = [];
+  for (const route of [
+    { published: { host: ip, port }, tunnel: undefined },
+    { published: undefined, tunnel },
+  ]) {
+    using connection = new NodeConnection({ key, name, ...(tls && { tls }), ...route });
+    try {
+      const reportedId = await connection.run(['CLUSTER', 'MYID'], timeLimits.reply);
+      if (reportedId === id) return undefined;
+      probeResults.push(`CLUSTER MYID ${reportedId}`);
+    } catch (error) {
+      if (error instanceof ServerError) return undefined;
+      probeResults.push(errorMessage(error));
+    }
+  }
+  return { ip, port, met: [...new Set(probeResults)].join('; ') };
+}
+
+/**
+ * The count takes a command per slot before Redis 8.2, and a move that is under way causes a round every two seconds. So
+ * routine rounds leave it until the slots are closed; until then, the open slots are reported.
+ * @returns undefined if the source must not put load on its servers
+ */
+export async function readStrandedKeys(
+  node: NodeSnapshot,
+  previous: ClusterEvidence | undefined,
+  { isRoutine, topology, connectionTo }: EvidenceRound,
+): Promise<StrandedKeys | undefined> {
+  if (!sourceCan(topology, 'probe')) return undefined;
+  const previousKeys = previous?.strandedKeys;
+  if (isRoutine && previousKeys?.kind === 'none' && openSlots(topology).length > 0) return previousKeys;
+  return queryStrandedKeys(await connectionTo(node.id));
+}
+
+/** Whether a container beside a cluster node without slots creates the cluster without replicas. */
+export function isMeantAsMaster(node: NodeSnapshot, { topology, rows }: EvidenceRound): boolean | undefined {
+  if (topology.origin !== 'discovered' || !selfPeer(node) || ownSlots(node).length > 0) return undefined;
+  const nodeRow = rows.find(({ facts }) => facts.id === node.container?.id);
+  return rows.some(
+    (row) =>
+      nodeRow !== undefined &&
+      (row === nodeRow || areNeighbors(nodeRow, row)) &&
+      createsOnlyMasters(row.command, topology.nodes.length),
+  );
+}

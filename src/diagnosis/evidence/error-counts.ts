@@ -1,0 +1,17 @@
+import type { ErrorCounts } from '../../core/model/observed/evidence';
+
+/** Each connection of our own sends one PING before it logs in. */
+const OWN_NOAUTH_ERRORS = 2;
+
+export function errorCountIncreases(
+  current: ErrorCounts | undefined,
+  previous: ErrorCounts | undefined,
+): ErrorCounts | undefined {
+  if (!current || !previous) return undefined;
+  const increases = Object.entries(current).map(
+    ([name, count]) => [name, count - (previous[name] ?? 0)] as const,
+  );
+  return Object.fromEntries(
+    increases.filter(([name, increase]) => increase > (name === 'errorstat_NOAUTH' ? OWN_NOAUTH_ERRORS : 0)),
+  );
+}

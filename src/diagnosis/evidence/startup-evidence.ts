@@ -1,0 +1,66 @@
+import type { Startup } from '../../core/docker/servers/read-startup';
+import type { ObservedSettings } from '../../core/model/observed/evidence';
+import type { StartupEvidence } from '../../core/model/observed/evidence/startup';
+import { pickStartupChoices } from '../../core/model/rules/owners-choice';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
+import { isMasterLinkDown } from './log-evidence';
+
+const isFirstProcess = ({ answer }: NodeSnapshot): boolean =>
+  'server' in answer && answer.server.processId === 1;
+
+/** Whether a rule may ask how a node starts. @param settings the settings that its server has reported */
+export const needsStartup = (
+  node: NodeSnapshot,
+  settings: ObservedSettings | undefined,
+  topology: TopologySnapshot,
+): boolean =>
+  observedRole(node) === 'master' ||
+  isMasterLinkDown(node) ||
+  !isFirstProcess(node) ||
+  sharesSentinelId(node, topology) ||
+  hasPossiblyIntendedSetting(node, settings, topology);
+
+/** @param startup undefined if it was not read */
+export function toStartupEvidence(node: NodeSnapshot, startup: Startup | undefined): StartupEvidence {
+  const isMaster = observedRole(node) === 'master';
+  return {
+    startsAsMaster: startup?.persistence !== undefined && startup.follows === undefined,
+    startsWith:
+      startup?.isServer && !startup.mayStartSeveral ? pickStartupChoices(startup.directives) : undefined,
+    isStartedByHand: startup && !isFirstProcess(node) && !startsNode(startup, node),
+    getsIdAtStart: startup?.getsIdAtStart,
+    followsAtStart: isMaster ? startup?.follows : undefined,
+    persistenceAtStart: isMaster ? startup?.persistence : undefined,
+  };
+}
+
+const startsNode = (
+  { isServer, mayStartSeveral, expectedPort, otherPort }: Startup,
+  { port }: NodeSnapshot,
+): boolean => isServer && (mayStartSeveral || port === expectedPort || port === otherPort);
+
+const sharesSentinelId = ({ id, answer: ownAnswer }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
+  ownAnswer.kind === 'sentinel' &&
+  nodes.some(
+    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === ownAnswer.myId,
+  );
+
+/**
+ * Whether a replica has a setting that a finding excuses if it was configured on purpose. Reading the startup of every
+ * replica would be slow.
+ */
+function hasPossiblyIntendedSetting(
+  node: NodeSnapshot,
+  settings: ObservedSettings | undefined,
+  topology: TopologySnapshot,
+): boolean {
+  const replication = replicationOf(node);
+  if (topology.origin !== 'discovered' || replication?.role !== 'replica') return false;
+  const upstream = masterOf(node, topology);
+  return (
+    !replication.readOnly ||
+    settings?.['cluster-replica-no-failover'] === 'yes' ||
+    (upstream !== undefined && observedRole(upstream) === 'replica')
+  );
+}

@@ -1,0 +1,17 @@
+import { errorMessage } from '../../core/model/failure';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { EvidenceRound } from './evidence-round';
+
+type TryRead = <T>(label: string, read: () => Promise<T>) => Promise<T | undefined>;
+
+/** Returns a wrapper under which a failed query leaves out its own piece of evidence, and no other. */
+export function createTryRead(node: NodeSnapshot, round: EvidenceRound): TryRead {
+  return async (label, read) => {
+    try {
+      return await read();
+    } catch (error) {
+      round.log.debug(`evidence of ${node.name}, ${label}: ${errorMessage(error)}`);
+      return undefined;
+    }
+  };
+}

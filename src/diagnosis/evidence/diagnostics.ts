@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
@@ -426,17 +427,14 @@ export class Diagnostics implements Diagnoser {
       isRoutine,
     };
     const queriedNodes = topology.nodes.filter(({ answer }) => answer.kind !== 'notAsked');
-    for (let i = 0; i < queriedNodes.length; i += MAX_CONCURRENT_NODES) {
-      const batch = queriedNodes.slice(i, i + MAX_CONCURRENT_NODES).map(async (node) => {
-        const previous = state.evidence.get(node.id);
-        const previousEvidence =
-          previous?.containerKey === containerOrPodId(node) ? previous?.evidence : undefined;
-        const evidence = await gatherEvidence(node, previousEvidence, round);
-        const wasAnswering = observedRole(node) !== undefined;
-        state.evidence.set(node.id, { containerKey: containerOrPodId(node), wasAnswering, evidence });
-      });
-      await Promise.all(batch);
-    }
+    await pLimit(MAX_CONCURRENT_NODES).map(queriedNodes, async (node) => {
+      const previous = state.evidence.get(node.id);
+      const previousEvidence =
+        previous?.containerKey === containerOrPodId(node) ? previous?.evidence : undefined;
+      const evidence = await gatherEvidence(node, previousEvidence, round);
+      const wasAnswering = observedRole(node) !== undefined;
+      state.evidence.set(node.id, { containerKey: containerOrPodId(node), wasAnswering, evidence });
+    });
   }
 }
 

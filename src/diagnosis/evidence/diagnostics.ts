@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
@@ -9,7 +10,7 @@ import { isNotResponding } from '../../core/model/health/node-health';
 import { displayStateOf, toDisplaySnapshot } from '../../core/model/health/shown-state';
 import type { Log } from '../../core/model/log';
 import type { ClientAccess } from '../../core/model/observed/client-access';
-import type { NodeEvidence } from '../../core/model/observed/evidence';
+import type { NodeEvidence } from '../../core/model/observed/evidence/node-evidence';
 import type { Examination, FailoverCondition } from '../../core/model/rules/examination';
 import type { Finding, FindingRule } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -426,17 +427,14 @@ export class Diagnostics implements Diagnoser {
       isRoutine,
     };
     const queriedNodes = topology.nodes.filter(({ answer }) => answer.kind !== 'notAsked');
-    for (let i = 0; i < queriedNodes.length; i += MAX_CONCURRENT_NODES) {
-      const batch = queriedNodes.slice(i, i + MAX_CONCURRENT_NODES).map(async (node) => {
-        const previous = state.evidence.get(node.id);
-        const previousEvidence =
-          previous?.containerKey === containerOrPodId(node) ? previous?.evidence : undefined;
-        const evidence = await gatherEvidence(node, previousEvidence, round);
-        const wasAnswering = observedRole(node) !== undefined;
-        state.evidence.set(node.id, { containerKey: containerOrPodId(node), wasAnswering, evidence });
-      });
-      await Promise.all(batch);
-    }
+    await pLimit(MAX_CONCURRENT_NODES).map(queriedNodes, async (node) => {
+      const previous = state.evidence.get(node.id);
+      const previousEvidence =
+        previous?.containerKey === containerOrPodId(node) ? previous?.evidence : undefined;
+      const evidence = await gatherEvidence(node, previousEvidence, round);
+      const wasAnswering = observedRole(node) !== undefined;
+      state.evidence.set(node.id, { containerKey: containerOrPodId(node), wasAnswering, evidence });
+    });
   }
 }
 

@@ -1,0 +1,52 @@
+/** What must happen to the servers before and after any operation. */
+
+import { hasProcess } from '../../core/model/node-presence';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { refreshTimeSeries } from '../nodes/refresh-time-series';
+import { secureSentinels } from '../servers/secure-sentinels';
+import { undoLeftoverChanges } from '../temporary-changes/undo-leftover-changes';
+import { changesNodes, latestSnapshot, type OperationRun } from './operation-run';
+
+/**
+ * Secures the sentinels before nodes start, and undoes the temporary changes and lockouts of interrupted operations.
+ * @returns the ids of the nodes that are stopped, for {@link tidyUpServers}
+ */
+export async function prepareServers(run: OperationRun, operation: OperationContext): Promise<string[]> {
+  const { app, topology, options } = run;
+  if (options.startsNodes || options.effects?.starts) await secureSentinels(app.monitor, topology.id);
+  await undoAndReportLeftovers(run, operation);
+  return latestSnapshot(run)
+    .nodes.filter((node) => !hasProcess(node))
+    .map(({ id }) => id);
+}
+
+/** Brings the servers up to date that the operation has changed, started or unpaused. */
+export async function tidyUpServers(
+  run: OperationRun,
+  operation: OperationContext,
+  previouslyStoppedIds: readonly string[],
+): Promise<void> {
+  const { app, topology, options } = run;
+  if (!changesNodes(run) && !options.entry?.stepActions.includes('unpause')) return;
+  // A node that was paused or down when an earlier operation ended may come back with that one's temporary changes.
+  await undoAndReportLeftovers(run, operation, previouslyStoppedIds);
+  if (changesNodes(run))
+    await refreshTimeSeries(app.monitor, topology.id, options.startsNodes ? operation : undefined);
+  await secureSentinels(app.monitor, topology.id);
+}
+
+/** An operation may have started nodes or moved slots before it failed. */
+export async function tidyUpServersAfterFailure(run: OperationRun, error: unknown): Promise<void> {
+  if (changesNodes(run) && !(error instanceof LockLost))
+    await refreshTimeSeries(run.app.monitor, run.topology.id);
+}
+
+async function undoAndReportLeftovers(
+  { app, topology }: OperationRun,
+  operation: OperationContext,
+  startedNodeIds?: readonly string[],
+): Promise<void> {
+  if (!app.monitor.store.get(topology.id)?.temporaryChanges) return;
+  for (const remark of await undoLeftoverChanges(app.monitor, topology.id, startedNodeIds))
+    (operation.onRemark ?? app.notify)(remark);
+}

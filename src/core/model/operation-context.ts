@@ -13,7 +13,10 @@ export interface OperationContext {
    * @throws LockLost; Failure if the lock cannot be checked
    */
   readonly proveLock?: (() => Promise<void>) | undefined;
-  /** Given to an operation that has no lock yet, because it may not need one. @throws Failure if the topology is busy */
+  /**
+   * Set while an operation has no lock, because it may not need one. Only topologies/operations/locks.ts calls it.
+   * @throws Failure if the topology is busy
+   */
   readonly withLock?: (<T>(action: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
   /**
    * Lets other processes have the topology while `action` runs, and then waits for the lock again. Undefined if nothing

@@ -1,10 +1,12 @@
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
-import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
+import { warnOnError } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { NodeControl } from '../../core/monitor/roles';
 import { topologiesWithNodes } from '../newest-copy/find-shards';
 import type { Remark } from '../nodes/remark';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
+import { type PreparedChange, runLockedIfNeeded } from '../operations/locks';
 import type { StartNodesOptions } from './prepare-starts';
 import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-starter';
 
@@ -14,18 +16,29 @@ type StartContainers = (nodeIds: readonly string[], operation: OperationContext)
 /**
  * The counterpart of take-down.ts, and the one way in which nodes that are stopped, paused or cut off become reachable
  * again. It follows the steps of topologies/start-stop/newest-copy, and lets no client write to a node before that node
- * has its role. The caller has the topology's lock, or else gives `withLock`.
- * Without the lock, it checks first, and takes the lock only to change other nodes than these. Under the lock it checks
- * again, since any other operation may have run in between.
+ * has its role.
  * @throws LossRefused, Failure, Cancelled
  */
-export async function bringNodesBack(
+export function bringNodesBack(
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
   start: StartContainers,
   options: StartNodesOptions = {},
 ): Promise<Remark[]> {
+  return runLockedIfNeeded({ monitor, operation }, (context) =>
+    prepareReturn({ monitor, operation: context }, nodeIds, start, options),
+  );
+}
+
+/** Reads how the nodes went down. Their return needs the lock only to change other nodes than these. @throws Failure */
+async function prepareReturn(
+  work: Work,
+  nodeIds: readonly string[],
+  start: StartContainers,
+  options: StartNodesOptions,
+): Promise<PreparedChange<Remark[]>> {
+  const { monitor, operation } = work;
   const engine = await monitor.connect();
   const starters = await settleAll(
     topologiesWithNodes(monitor, nodeIds).map(async (topology) => {
@@ -34,23 +47,17 @@ export async function bringNodesBack(
       return new TopologyStarter(monitor, topology, nodeIds, records, operation, options);
     }),
   );
-  const { withLock } = operation;
-  if (!withLock) return runStarters(monitor, starters, nodeIds, operation, start);
-  let hasLock = false;
-  const underLock = async (lockedOperation: OperationContext): Promise<Remark[]> => {
-    hasLock = true;
-    await monitor.relist();
-    return bringNodesBack(monitor, nodeIds, lockedOperation, start, options);
+  return {
+    wantsLock: () => someInOrder(starters, (starter) => starter.wantsLock()),
+    warningWithoutLock: 'starting without a hold on the sentinels',
+    needsLock: () => someInOrder(starters, (starter) => starter.needsLock()),
+    run: () => runStarters(work, starters, nodeIds, start),
   };
-  try {
-    for (const starter of starters) if (await starter.wantsLock()) return await withLock(underLock);
-  } catch (error) {
-    // A master that has crashed during another operation must still be able to start.
-    if (hasLock || !(error instanceof Failure)) throw error;
-    monitor.log.warn(`starting without a hold on the sentinels: ${errorMessage(error)}`);
-  }
-  for (const starter of starters) if (await starter.needsLock()) return withLock(underLock);
-  return runStarters(monitor, starters, nodeIds, operation, start);
+}
+
+async function someInOrder<T>(items: readonly T[], test: (item: T) => Promise<boolean>): Promise<boolean> {
+  for (const item of items) if (await test(item)) return true;
+  return false;
 }
 
 /**
@@ -58,10 +65,9 @@ export async function bringNodesBack(
  * @throws LossRefused, Failure, Cancelled
  */
 async function runStarters(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   starters: readonly TopologyStarter[],
   nodeIds: readonly string[],
-  operation: OperationContext,
   start: StartContainers,
 ): Promise<Remark[]> {
   const startAll = async (ids: readonly string[]): Promise<void> => {

@@ -29,6 +29,7 @@ import type { Remark } from '../nodes/remark';
 import { isExpectedError, wrapServerError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import { waitWithProgress } from '../nodes/wait';
+import { runLockedStep } from '../operations/locks';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
 function isFailoverStalled(view: SentinelView, currentTopology: TopologySnapshot): boolean {
@@ -62,7 +63,7 @@ export async function cancelStalledPromotions(task: Task, returningNode?: NodeSn
       name,
     );
     try {
-      await (operation.withLock?.(cancel) ?? cancel(operation));
+      await runLockedStep(operation, cancel);
     } catch (error) {
       if (error instanceof LockLost || !isExpectedError(error)) throw error;
       if (returningNode) {

@@ -28,6 +28,7 @@ import type { Remark } from '../nodes/remark';
 import { isExpectedError } from '../nodes/server-errors';
 import type { Task, Work } from '../nodes/task';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { runLockedStep } from '../operations/locks';
 
 /**
  * Cancels suspended failovers, if the master or a paused sentinel has just come back.
@@ -52,7 +53,7 @@ export async function cancelSuspendedFailovers(task: Task, startedIds: readonly 
       if (!view) return undefined;
       const runCancel = (lockedOperation: OperationContext): Promise<Text> =>
         cancelFailover({ monitor, operation: lockedOperation }, sentinel, view);
-      return await (operation.withLock ? operation.withLock(runCancel) : runCancel(operation));
+      return await runLockedStep(operation, runCancel);
     } catch (error) {
       if (error instanceof LockLost || !isExpectedError(error)) throw error;
       return mayContinueRemark(sentinel, errorMessage(error));

@@ -34,7 +34,7 @@ export const FEATURES: MonitorFeatures & SessionFeatures & Features = {
       : [],
   observePrograms: async (...args) => (await loadOnDemand()).runWhileObservingPrograms(...args),
   programNames: async (...args) => (await loadOnDemand()).listProgramNames(...args),
-  recordExerciseAction: async (...args) => (await loadOnDemand()).runAndRecordNodeAction(...args),
+  beginExerciseAction: async (...args) => (await loadOnDemand()).beginExerciseAction(...args),
   async saveExerciseResult(app, id) {
     const exercises = await listExercises(await app.monitor.connect(), app.monitor.store);
     if (exercises.some(({ topology }) => topology.id === id))

@@ -5,6 +5,6 @@ export { undoInterruptedDrillsOf } from './drills/drill/undo-interrupted-drill';
 export { listProgramNames, runWhileObservingPrograms } from './drills/programs/programs';
 export { storeExerciseResult } from './learn/exercises/results';
 export { collectExerciseEvidence } from './learn/exercises/runner/exercise-evidence';
-export { runAndRecordNodeAction } from './learn/exercises/runner/record-action';
+export { beginExerciseAction } from './learn/exercises/runner/record-action';
 export { countFromBacklog } from './topologies/lost-writes/live-count';
 export * from './topologies/on-demand';

@@ -27,13 +27,15 @@ export interface Features {
   programNames(monitor: EngineMonitor, nodes: readonly NodeSnapshot[]): Promise<(Text | string)[]>;
   /** Undoes the faults of the drills on a topology whose processes died. @returns sentences for the user */
   undoInterruptedDrills(app: Application, topologyId: string, operation: OperationContext): Promise<Text[]>;
-  /** Runs Docker's `verb` through `action`, and records it for the nodes that belong to an exercise. */
-  recordExerciseAction<T>(
+  /**
+   * Notes how far the exercises of these nodes are, right before Docker's `verb` is applied to them.
+   * @returns a function that adds the action to their transcripts, once it has succeeded
+   */
+  beginExerciseAction(
     monitor: EngineMonitor,
     verb: string,
     targets: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
-    action: () => Promise<T>,
-  ): Promise<T>;
+  ): Promise<() => void>;
   /** Keeps the work of a topology that is or was an exercise, so that it outlives the topology. */
   saveExerciseResult(app: Application, topologyId: string): Promise<void>;
   /**

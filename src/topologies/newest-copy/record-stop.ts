@@ -5,10 +5,11 @@ import { readStartup } from '../../core/docker/servers/read-startup';
 import { listDataFiles } from '../../core/model/copies/examined-copy';
 import { buildStopRecord, findStopRecord } from '../../core/model/copies/stop-record';
 import { warnOnError } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { pauseCommands } from '../nodes/pause-commands';
@@ -17,36 +18,42 @@ import type { Task } from '../nodes/task';
 import { findDataFiles } from './data-files';
 import { inspectNode } from './read-member';
 
+/** The last INFO of a server that is about to be stopped or killed. */
+export interface FinalPosition extends NodeInTopology {
+  readonly info: Info;
+  readonly isKilled: boolean;
+}
+
+/** A missing record only costs a later start a comparison or a backup, so the node is stopped all the same. */
+const warnUnrecorded = (log: Log, node: NodeSnapshot): ((error: unknown) => undefined) =>
+  warnOnError(log, `the position of ${node.name} was not recorded`, isExpectedError);
+
 /**
- * Stops or kills a node by calling `stopOrKill`, and records where its data lies in its replication stream. A record
- * that cannot be taken only costs a later start a comparison or a backup, so the node is stopped all the same.
- * @throws what `stopOrKill` throws
+ * Reads where a node's data lies in its replication stream. Call it right before the stop, and {@link recordStop} after it.
+ * @returns undefined if the position is not worth recording, or cannot be read
  */
-export async function withStopRecord(
-  monitor: NodeControl,
+export async function readFinalPosition(
+  monitor: ServerAccess,
   { node, topology }: NodeInTopology,
   method: 'stop' | 'kill',
-  stopOrKill: () => Promise<void>,
-): Promise<void> {
-  const warnUnrecorded = warnOnError(
-    monitor.log,
-    `the position of ${node.name} was not recorded`,
-    isExpectedError,
-  );
+): Promise<FinalPosition | undefined> {
   const isWorthRecording =
     node.answer.kind === 'data' &&
     node.container?.state === 'running' &&
     dataNodes(topology).length > 1 &&
     otherNodesInContainer(node, topology.nodes).length === 0;
+  if (!isWorthRecording) return undefined;
   const isKilled = method === 'kill';
-  const info = isWorthRecording
-    ? await readFinalInfo(monitor, node, isKilled).catch(warnUnrecorded)
-    : undefined;
-  await stopOrKill();
-  if (info) await recordStop(monitor, { node, topology }, info, isKilled).catch(warnUnrecorded);
+  const info = await readFinalInfo(monitor, node, isKilled).catch(warnUnrecorded(monitor.log, node));
+  return info && { node, topology, info, isKilled };
 }
 
-async function readFinalInfo(monitor: NodeControl, node: NodeSnapshot, isKilled: boolean): Promise<Info> {
+/** Stores the position of a node that has stopped, together with the files that it has left. */
+export async function recordStop(monitor: EngineAccess, position: FinalPosition): Promise<void> {
+  await writePosition(monitor, position).catch(warnUnrecorded(monitor.log, position.node));
+}
+
+async function readFinalInfo(monitor: ServerAccess, node: NodeSnapshot, isKilled: boolean): Promise<Info> {
   // The pause keeps this reply true. What a file gains after it proves no offset, because a script can write to the file alone
   // (redis.set_repl). A master that is stopped has been paused already.
   const isMaster = observedRole(node) === 'master';
@@ -57,11 +64,9 @@ async function readFinalInfo(monitor: NodeControl, node: NodeSnapshot, isKilled:
   return parseInfo(String(reply));
 }
 
-async function recordStop(
-  monitor: NodeControl,
-  { node, topology }: NodeInTopology,
-  info: Info,
-  isKilled: boolean,
+async function writePosition(
+  monitor: EngineAccess,
+  { node, topology, info, isKilled }: FinalPosition,
 ): Promise<void> {
   const engine = await monitor.connect();
   const { id: container } = requireContainer(node);

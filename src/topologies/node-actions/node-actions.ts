@@ -1,7 +1,7 @@
 import type { EngineAction } from '../../core/activity/activity-event';
 import type { Application } from '../../core/application';
 import type { ContainerCapability } from '../../core/model/capabilities';
-import { rethrowWithChanges } from '../../core/model/failure';
+import { addChangesToFailure, rethrowWithChanges } from '../../core/model/failure';
 import { restartEffects, startEffects, stopEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
@@ -10,6 +10,7 @@ import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
+import type { OperationOptions, OperationOutcome } from '../operations/operation-run';
 import { prepareEndOfPartition } from '../partition/restarted-masters';
 import { runOperation } from '../run-operation';
 import { resumeLeftoverSentinelPauses } from '../start-stop/leftover-holds';
@@ -97,7 +98,11 @@ export const NODE_ACTIONS = {
    */
   pause: {
     capability: 'pausable',
-    run: pauseNodes,
+    run: (monitor, nodeIds, operation) =>
+      pauseNodes(monitor, nodeIds, operation, {
+        // In an exercise, the learner is meant to see what a master does when it wakes up.
+        withoutWritePause: nodeIds.filter((id) => monitor.store.findNode(id)?.topology.exercise),
+      }),
     confirm: confirmPaused,
     doing: (subject) => text('Pausing {0}', subject),
     done: (subject) => text('Paused {0}', subject),
@@ -155,60 +160,105 @@ export async function runNodeAction(
   operation: OperationContext,
   options: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
-  const { run, confirm, effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
-  const topologies = new Map(selectedNodes.map(({ topology }) => [topology.id, topology]));
+  const { run, confirm, gathers }: NodeAction = NODE_ACTIONS[name];
+  const startsNodes = gathers.includes('start');
   const ids = selectedNodes.map(({ node }) => node.id);
-  const resumeLeftoverPauses = async (wakingNodeIds?: readonly string[]): Promise<Remark[]> => {
-    const remarks: Remark[] = [];
-    for (const topology of topologies.values())
-      remarks.push(...(await resumeLeftoverSentinelPauses(app, topology, operation, wakingNodeIds)));
-    return remarks;
-  };
-  const runAndConfirm = async (innerOperation: OperationContext): Promise<readonly Remark[]> => [
-    ...(await run(app.monitor, ids, innerOperation, options)),
-    ...(await confirm(app.monitor, ids, innerOperation)),
-  ];
-  let runInAllTopologies = runAndConfirm;
-  for (const topology of topologies.values()) {
-    const inner = runInAllTopologies;
-    const nodesOfTopology = selectedNodes.filter((one) => one.topology.id === topology.id);
-    const nodeIds = nodesOfTopology.map(({ node }) => node.id);
-    const { doing, done } = describeNodeAction(name, nodesOfTopology, (names) =>
-      names.length === 1 ? text('{0}', names.join()) : text('{0} nodes', names.length),
-    );
-    const describeEnd = (remarks: readonly Remark[]) => {
-      const ownRemarks = remarks.filter((remark) => nodeIds.includes(remark.node));
-      return {
-        severity: ownRemarks.length > 0 ? ('warning' as const) : ('info' as const),
-        what: joinTexts([done, ...ownRemarks.map(({ what }) => what)], '. ') ?? done,
-      };
-    };
-    const operationOptions = {
-      doing,
-      effects: effects?.(topology, ids),
-      exclusive: isExclusive(app.monitor, nodeIds),
-      startsNodes: gathers.includes('start'),
-      entry: { nodes: nodeIds, stepActions: gathers, describeOutcome: describeEnd },
-    };
-    runInAllTopologies = (innerOperation) =>
-      runOperation(app, topology, operationOptions, innerOperation, inner);
-  }
+  const topologies = [...new Map(selectedNodes.map(({ topology }) => [topology.id, topology])).values()];
+  const parts = topologies.map((topology) => ({
+    topology,
+    options: operationOptionsFor(app.monitor, name, selectedNodes, topology),
+  }));
+
   // Sentinels that we have left paused must not wake up before an old master is a replica, so a start goes first.
-  const remarksBefore = name === 'unpause' || name === 'restart' ? await resumeLeftoverPauses(ids) : [];
-  const partitionFinishers = gathers.includes('start')
-    ? await settleAll([...topologies.values()].map((topology) => prepareEndOfPartition(app, topology)))
+  const remarksBefore =
+    name === 'unpause' || name === 'restart' ? await resumeSentinelsOf(app, topologies, operation, ids) : [];
+  const partitionFinishers = startsNodes
+    ? await settleAll(topologies.map((topology) => prepareEndOfPartition(app, topology)))
     : [];
-  const remarks = await app.features
-    .recordExerciseAction(app.monitor, name, selectedNodes, () => runInAllTopologies(operation))
-    .catch(rethrowWithChanges(() => remarksBefore.map(({ what }) => what)));
-  const completedChanges = () => [
+
+  let remarks: readonly Remark[];
+  try {
+    const addToTranscripts = await app.features.beginExerciseAction(app.monitor, name, selectedNodes);
+    remarks = await runInTopologies(app, parts, operation, async (context) => [
+      ...(await run(app.monitor, ids, context, options)),
+      ...(await confirm(app.monitor, ids, context)),
+    ]);
+    addToTranscripts();
+  } catch (error) {
+    throw addChangesToFailure(error, messagesOf(remarksBefore));
+  }
+
+  const rethrowAsDone = rethrowWithChanges(() => [
     describeNodeAction(name, selectedNodes, nameList).done,
-    ...remarks.map(({ what }) => what),
-  ];
-  const remarksAfter = gathers.includes('start')
-    ? await resumeLeftoverPauses().catch(rethrowWithChanges(completedChanges))
+    ...messagesOf(remarks),
+  ]);
+  const remarksAfter = startsNodes
+    ? await resumeSentinelsOf(app, topologies, operation).catch(rethrowAsDone)
     : [];
-  for (const finishPartition of partitionFinishers)
-    await finishPartition?.(operation).catch(rethrowWithChanges(completedChanges));
+  for (const finishPartition of partitionFinishers) await finishPartition?.(operation).catch(rethrowAsDone);
   return [...remarksBefore, ...remarks, ...remarksAfter];
+}
+
+const messagesOf = (remarks: readonly Remark[]): Text[] => remarks.map(({ what }) => what);
+
+/** The part of an action that concerns one topology. */
+interface TopologyPart {
+  readonly topology: TopologySnapshot;
+  readonly options: OperationOptions<readonly Remark[]>;
+}
+
+/** Runs `action` once, inside one operation for each topology. The last topology's is the outermost. */
+function runInTopologies(
+  app: Application,
+  parts: readonly TopologyPart[],
+  operation: OperationContext,
+  action: (operation: OperationContext) => Promise<readonly Remark[]>,
+): Promise<readonly Remark[]> {
+  const outermost = parts.at(-1);
+  if (!outermost) return action(operation);
+  return runOperation(app, outermost.topology, outermost.options, operation, (context) =>
+    runInTopologies(app, parts.slice(0, -1), context, action),
+  );
+}
+
+function operationOptionsFor(
+  monitor: EngineMonitor,
+  name: NodeActionName,
+  selectedNodes: readonly SelectedNode[],
+  topology: TopologySnapshot,
+): TopologyPart['options'] {
+  const { effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
+  const allIds = selectedNodes.map(({ node }) => node.id);
+  const ownNodes = selectedNodes.filter((one) => one.topology.id === topology.id);
+  const ownIds = ownNodes.map(({ node }) => node.id);
+  const { doing, done } = describeNodeAction(name, ownNodes, (names) =>
+    names.length === 1 ? text('{0}', names.join()) : text('{0} nodes', names.length),
+  );
+  const describeOutcome = (remarks: readonly Remark[]): OperationOutcome => {
+    const ownRemarks = remarks.filter((remark) => ownIds.includes(remark.node));
+    return {
+      severity: ownRemarks.length > 0 ? 'warning' : 'info',
+      what: joinTexts([done, ...messagesOf(ownRemarks)], '. ') ?? done,
+    };
+  };
+  return {
+    doing,
+    effects: effects?.(topology, allIds),
+    exclusive: isExclusive(monitor, ownIds),
+    startsNodes: gathers.includes('start'),
+    entry: { nodes: ownIds, stepActions: gathers, describeOutcome },
+  };
+}
+
+/** Resumes the sentinels that earlier operations have left paused. @throws Failure, Cancelled */
+async function resumeSentinelsOf(
+  app: Application,
+  topologies: readonly TopologySnapshot[],
+  operation: OperationContext,
+  wakingNodeIds?: readonly string[],
+): Promise<Remark[]> {
+  const remarks: Remark[] = [];
+  for (const topology of topologies)
+    remarks.push(...(await resumeLeftoverSentinelPauses(app, topology, operation, wakingNodeIds)));
+  return remarks;
 }

@@ -34,7 +34,7 @@ import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../
 import { discardSyncSnapshots } from '../data-files/discard-sync-snapshots';
 import { releaseHolds, releaseHoldsAfterFailure } from '../holds/release-holds';
 import { nodeIdsInSameContainers, topologiesWithNodes } from '../newest-copy/find-shards';
-import { withStopRecord } from '../newest-copy/record-stop';
+import { readFinalPosition, recordStop } from '../newest-copy/record-stop';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { failureDetectionMs } from '../nodes/succession';
@@ -413,17 +413,25 @@ export async function restartNodes(
   return remarks;
 }
 
+export interface PauseNodesOptions {
+  /**
+   * Ids of the nodes that get a plain `docker pause`: their writes are not paused first, so a master accepts them as soon
+   * as it wakes up.
+   */
+  readonly withoutWritePause?: readonly string[];
+}
+
 /** Freezes the nodes: their connections stay open but silent. @throws Failure, Cancelled */
 export async function pauseNodes(
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
+  { withoutWritePause = [] }: PauseNodesOptions = {},
 ): Promise<readonly Remark[]> {
   await forgetEndedAbsences(await monitor.connect());
   const pause: ContainerAction = (engine, id, signal) => {
     const server = findNodeInContainer(monitor, nodeIds, id);
-    // In an exercise, the learner is meant to see what a master does when it wakes up.
-    return server && !server.topology.exercise
+    return server && !withoutWritePause.includes(server.node.id)
       ? freezeNode(monitor, server, signal)
       : pauseContainer(engine, id, signal);
   };
@@ -476,19 +484,16 @@ export function reconnectNode(
 }
 
 /** Kills the nodes as a crash would: nothing is saved first. @throws Failure, Cancelled */
-export const killNodes = (
+export function killNodes(
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
-): Promise<readonly Remark[]> =>
-  forEachContainer(
-    monitor,
-    nodeIds,
-    operation,
-    (name) => text('Killing {0}', name),
-    (engine, id, signal) => {
-      const kill = () => killContainer(engine, id, 'SIGKILL', signal);
-      const server = findNodeInContainer(monitor, nodeIds, id);
-      return server ? withStopRecord(monitor, server, 'kill', kill) : kill();
-    },
-  );
+): Promise<readonly Remark[]> {
+  const kill: ContainerAction = async (engine, id, signal) => {
+    const server = findNodeInContainer(monitor, nodeIds, id);
+    const position = server && (await readFinalPosition(monitor, server, 'kill'));
+    await killContainer(engine, id, 'SIGKILL', signal);
+    if (position) await recordStop(monitor, position);
+  };
+  return forEachContainer(monitor, nodeIds, operation, (name) => text('Killing {0}', name), kill);
+}

@@ -5,7 +5,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { withStopRecord } from '../newest-copy/record-stop';
+import { readFinalPosition, recordStop } from '../newest-copy/record-stop';
 import { REWRITE_COMMAND } from '../nodes/commands';
 import { type NodeInTopology, readRole } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
@@ -49,9 +49,10 @@ export async function stopNodeContainer(
   for (const { node } of servers) await saveRoleBeforeStop(monitor, node.id);
   const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
     await beforeStop();
-    const stopNow = () => stopServerContainer(engine, containerId, operation.signal);
     try {
-      await (servers[0] ? withStopRecord(monitor, servers[0], 'stop', stopNow) : stopNow());
+      const position = servers[0] && (await readFinalPosition(monitor, servers[0], 'stop'));
+      await stopServerContainer(engine, containerId, operation.signal);
+      if (position) await recordStop(monitor, position);
     } catch (error) {
       if (!start || !(error instanceof Cancelled)) throw error;
       // The server has been told to exit, which cannot be taken back.

@@ -3,15 +3,15 @@ import { type TranscriptMonitor, transcriptOf } from '../../console/transcript';
 import { collectExerciseEvidence } from './exercise-evidence';
 
 /**
- * Runs an action on containers, and records it for those that belong to an exercise.
+ * Collects the evidence that an action on containers could destroy, for those that belong to an exercise.
  * @param verb Docker's name for the action
+ * @returns a function that adds the action to the transcripts, once it has succeeded
  */
-export async function runAndRecordNodeAction<T>(
+export async function beginExerciseAction(
   monitor: TranscriptMonitor,
   verb: string,
   targets: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
-  action: () => Promise<T>,
-): Promise<T> {
+): Promise<() => void> {
   const exerciseTargets = targets.filter(({ topology }) => topology.exercise);
   const stepByTopology = new Map<string, number | undefined>();
   for (const id of new Set(exerciseTargets.map(({ topology }) => topology.id))) {
@@ -20,14 +20,14 @@ export async function runAndRecordNodeAction<T>(
   }
   // Sentinels may have reacted by the time that a stop is confirmed.
   const startedAt = monitor.now();
-  const result = await action();
-  for (const { node, topology } of exerciseTargets) {
-    const line = `docker ${verb} ${node.container?.name ?? node.name}`;
-    const step = stepByTopology.get(topology.id);
-    transcriptOf(monitor, topology.id).add(
-      { by: 'action', step, node: '', line, state: 'done', reply: [] },
-      startedAt,
-    );
-  }
-  return result;
+  return () => {
+    for (const { node, topology } of exerciseTargets) {
+      const line = `docker ${verb} ${node.container?.name ?? node.name}`;
+      const step = stepByTopology.get(topology.id);
+      transcriptOf(monitor, topology.id).add(
+        { by: 'action', step, node: '', line, state: 'done', reply: [] },
+        startedAt,
+      );
+    }
+  };
 }

@@ -262,7 +262,7 @@ test('whoever accepts the loss gets the failover to a replica that is behind', a
   await startNodes(monitor, [headOf(t).id], work());
 });
 
-testRows<[string, typeof stopNodes, typeof startNodes]>([
+testRows<[string, typeof killNodes, typeof startNodes]>([
   ['stopped', stopNodes, startNodes],
   forRelease(['paused', pauseNodes, unpauseNodes]),
 ])(

@@ -9,7 +9,7 @@ import type { FailoverNode } from '../nodes/node-handle';
 import { type PauseStrategy, pauseWrites, type WritePause } from '../write-pause/pause-writes';
 
 /**
- * Waits until a replica has applied its master's replication stream up to an offset. Never throws.
+ * Waits until a replica has applied its master's replication stream up to an offset.
  * @param waitMs how long to wait; a replica that does not respond within this time has not caught up
  * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
  */
@@ -92,9 +92,15 @@ export async function pauseUntilSynced(
   for (let attempt = 1; ; attempt++) {
     await waitUntilNearlySynced(master, replica, withinMs / 2, signal);
     const pause = await pauseWrites(master, pauseOptions, log);
-    const lagReason = await waitUntilCaughtUp(replica, pause, withinMs);
-    if (lagReason === undefined && !signal.aborted) return pause;
-    await pause.release();
+    let lagReason: string | undefined;
+    let keepsPause = false;
+    try {
+      lagReason = await waitUntilCaughtUp(replica, pause, withinMs);
+      keepsPause = lagReason === undefined && !signal.aborted;
+      if (keepsPause) return pause;
+    } finally {
+      if (!keepsPause) await pause.release();
+    }
     throwIfCancelled(signal);
     log.info(`paused writes for ${withinMs} ms without success: ${lagReason}`);
     if (attempt >= MAX_PAUSE_ATTEMPTS) {

@@ -4,6 +4,7 @@ import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { remainingNodes } from '../nodes/node-handle';
 import type { Work } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
@@ -63,9 +64,10 @@ export async function prepareApply(
 }
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */
-export function waitForSlotsToSettle(work: Work, topologyId: string): Promise<TopologySnapshot> {
-  const { monitor } = work;
-  const { signal, step } = work.operation;
+export function waitForSlotsToSettle(
+  { monitor, operation: { signal, step } }: Work<ServerAccess>,
+  topologyId: string,
+): Promise<TopologySnapshot> {
   const what = text('Waiting for the servers to finish moving slots');
   const notYet = (reason: string): NotYet => {
     step(what);

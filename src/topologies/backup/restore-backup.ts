@@ -31,7 +31,7 @@ import { type LockoutPlan, planLockout, withLockout } from './restore/lock-out-c
 import { readLoadedModules } from './restore/modules';
 import { type Overlap, removeHiddenDuplicates, removeOverlap } from './restore/overlap';
 import { MIN_SNAPSHOT_LOAD_BYTES } from './restore/prepare-loading';
-import { findRestoreMemoryProblems, planRestore, type RestorePlan } from './restore/prepare-restore';
+import { findRestoreMemoryProblems, prepareRestore, type RestorePlan } from './restore/prepare-restore';
 import { type ReplaceDataResult, replaceData } from './restore/replace-data';
 import { openRestoreTarget, type RestoreWork } from './restore/restore-target';
 import { type StagedShard, type Staging, withStagedSnapshots } from './restore/stage-snapshots';
@@ -68,31 +68,40 @@ export function restoreBackup(
   operation: RestoreContext,
   minSnapshotLoadBytes = MIN_SNAPSHOT_LOAD_BYTES,
 ): Promise<RestoreOutcome> {
-  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, overlapRemarks, { nodes }) => {
-    await stopTrafficForRestore(plan.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
-    const { creator, release } = await takeWorkLease(await monitor.connect(), topologyId, monitor.log);
-    const origin = { source: backup.name, creator };
-    const { result: replaced, problems } = await withStagedSnapshots(
-      plan,
-      minSnapshotLoadBytes,
-      (staging) => {
-        const lockout = { ...origin, nodes };
-        return withLockout(plan, lockout, () => replaceSafely(plan, origin, staging, operation));
-      },
-    ).finally(release);
-    const remarks = [...overlapRemarks, ...replaced.remarks, ...problems];
-    // Imported files come without a number of keys.
-    const expiredBefore = Math.max(
-      totalKeys(backup) - plan.keys,
-      sum(plan.from.map((server) => server.expired)),
-    );
-    return {
-      keys: replaced.keys,
-      expired: expiredBefore + replaced.expired,
-      ...(remarks.length > 0 && { remarks }),
-      ...(replaced.safetyBackup !== undefined && { safetyBackup: replaced.safetyBackup }),
-    };
-  });
+  return withCheckedPlan(
+    monitor,
+    backup,
+    topologyId,
+    operation,
+    async ({ restore, plan, overlapRemarks, lockout: { nodes } }) => {
+      await stopTrafficForRestore(restore.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
+      const { creator, release } = await takeWorkLease(await monitor.connect(), topologyId, monitor.log);
+      const origin = { source: backup.name, creator };
+      const { result: replaced, problems } = await withStagedSnapshots(
+        restore,
+        plan,
+        minSnapshotLoadBytes,
+        (staging) => {
+          const lockout = { ...origin, nodes };
+          return withLockout(restore, lockout, () =>
+            replaceSafely(restore, plan, origin, staging, operation),
+          );
+        },
+      ).finally(release);
+      const remarks = [...overlapRemarks, ...replaced.remarks, ...problems];
+      // Imported files come without a number of keys.
+      const expiredBefore = Math.max(
+        totalKeys(backup) - plan.keys,
+        sum(plan.from.map((server) => server.expired)),
+      );
+      return {
+        keys: replaced.keys,
+        expired: expiredBefore + replaced.expired,
+        ...(remarks.length > 0 && { remarks }),
+        ...(replaced.safetyBackup !== undefined && { safetyBackup: replaced.safetyBackup }),
+      };
+    },
+  );
 }
 
 /** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossRefused, Failure, Cancelled */
@@ -105,23 +114,32 @@ export function checkRestore(
   return withCheckedPlan(monitor, backup, topologyId, operation, async () => {});
 }
 
+/** A restore whose losses the user has accepted, if it has any. */
+interface CheckedRestore {
+  readonly restore: RestoreWork;
+  readonly plan: RestorePlan;
+  readonly overlapRemarks: readonly Text[];
+  readonly lockout: LockoutPlan;
+}
+
 async function withCheckedPlan<T>(
   monitor: NodeControl,
   backup: SnapshotFiles,
   topologyId: string,
   operation: OperationContext,
-  action: (plan: RestorePlan, overlapRemarks: readonly Text[], lockout: LockoutPlan) => Promise<T>,
+  action: (checked: CheckedRestore) => Promise<T>,
 ): Promise<T> {
   const target = openRestoreTarget(monitor, await findDataMasters(monitor, topologyId));
   try {
     operation.step(text('Loading {0}', backup.name));
-    return await withPlan({ monitor, to: target, operation }, backup, async (plan, overlaps) => {
+    const restore = { monitor, to: target, operation };
+    return await withPlan(restore, backup, async (plan, overlaps) => {
       // If the user names a.rdb and b.rdb, they may be meant to be merged.
       // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
       const isDoubtful = ({ differs, isComplete }: Overlap) =>
         differs || (backup.imported === 'found' && !isComplete);
       const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);
-      const memoryProblems = await findRestoreMemoryProblems(plan);
+      const memoryProblems = await findRestoreMemoryProblems(restore, plan);
       const defaultAdvice =
         doubts.length > 0
           ? text('Nothing was changed. Choose only the file that you want.')
@@ -131,7 +149,7 @@ async function withCheckedPlan<T>(
       const losses = [...doubts, ...plan.losses, ...lockout.losses];
       refuseLoss(operation, [...losses, ...memoryProblems], advice);
       const overlapRemarks = overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what);
-      return action({ ...plan, losses }, overlapRemarks, lockout);
+      return action({ restore, plan: { ...plan, losses }, overlapRemarks, lockout });
     });
   } catch (error) {
     throw wrapServerError(text('{0} was not restored', backup.name), error);
@@ -151,7 +169,7 @@ async function withPlan<T>(
   const { masters } = restore.to;
   const { signal } = restore.operation;
   const modules = await readLoadedModules(masters[0]);
-  if (!backup) return action(await planRestore(restore, [], modules, []), []);
+  if (!backup) return action(await prepareRestore(restore, [], modules, []), []);
   const engine = await restore.monitor.connect();
   const nodes = masters.map(({ node }) => node);
   const image = await mastersImage(engine, nodes, 'oldest');
@@ -159,7 +177,7 @@ async function withPlan<T>(
     const { from: sources, overlaps } = backup.imported
       ? await removeOverlap(loadedServers, signal)
       : await removeHiddenDuplicates(loadedServers, backup.shards, signal);
-    return action(await planRestore(restore, sources, modules, backup.shards), overlaps);
+    return action(await prepareRestore(restore, sources, modules, backup.shards), overlaps);
   });
 }
 
@@ -204,13 +222,14 @@ export async function createAndRestore(
  * @throws what {@link replaceData} throws, once the data is restored; Failure naming the backup if that was not possible
  */
 async function replaceSafely(
+  restore: RestoreWork,
   plan: RestorePlan,
   origin: Pick<RestoreRecord, 'source' | 'creator'>,
   staging: Staging,
   { keepsSafetyBackup }: RestoreContext,
 ): Promise<ReplaceDataResult & Pick<RestoreOutcome, 'safetyBackup'>> {
-  const { monitor, operation } = plan;
-  const { topology, masters, connect } = plan.to;
+  const { monitor, operation } = restore;
+  const { topology, masters, connect } = restore.to;
   const engine = await monitor.connect();
   const { saved } = await listBackups(engine, operation.signal);
   const name = safetyBackupName(topology.name, monitor.now(), saved);
@@ -225,7 +244,7 @@ async function replaceSafely(
   const waitForStaging = async (): Promise<readonly StagedShard[]> => {
     // The snapshots of the newer masters may be unreadable for the others, and then could not be put back.
     if (safetyBackup && haveMixedReleases(masters.map(({ node }) => node)))
-      await withPlan(plan, safetyBackup, async () => {});
+      await withPlan(restore, safetyBackup, async () => {});
     return staging;
   };
   const staged = await waitForStaging().catch(async (error: unknown) => {
@@ -239,10 +258,10 @@ async function replaceSafely(
     backup: safetyBackup?.name,
     at: monitor.now(),
   });
-  const replaced = await replaceData(plan, staged).catch(async (error: unknown) => {
+  const replaced = await replaceData(restore, plan, staged).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.
     await Promise.allSettled(plan.from.map((server) => server.end()));
-    const { isComplete } = await restorePreviousData(plan, safetyBackup, error).catch(
+    const { isComplete } = await restorePreviousData(restore, safetyBackup, error).catch(
       async (undoError: unknown) => {
         await abandonRestore(engine, topology, record).catch(
           warnOnError(monitor.log, `the restore into ${topology.name} was not marked as abandoned`),
@@ -276,9 +295,10 @@ async function restorePreviousData(
     step: () => {},
     acceptLoss: false,
   };
+  const undo = { monitor, to: target, operation: undoOperation };
   try {
-    return await withPlan({ monitor, to: target, operation: undoOperation }, safetyBackup, async (plan) => {
-      const replaced = await replaceData(plan);
+    return await withPlan(undo, safetyBackup, async (plan) => {
+      const replaced = await replaceData(undo, plan);
       // As much as possible is put back before the rest is reported.
       const [loss] = plan.losses;
       if (loss) throw new Failure(loss);

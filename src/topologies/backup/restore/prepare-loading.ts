@@ -5,7 +5,7 @@ import { execInContainer } from '../../../core/docker/exec/exec';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import type { EngineAccess, ServerAccess } from '../../../core/monitor/roles';
 import {
   type ConnectedServer,
   queryInfo,
@@ -20,7 +20,7 @@ import { settleAll } from '../../nodes/wait';
 import { allowsDebug } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
 import { createMemoryCheck, type RestorePlan } from './prepare-restore';
-import type { RestoreTarget, TargetMaster } from './restore-target';
+import type { RestoreTarget, RestoreWork, TargetMaster } from './restore-target';
 
 /** A master that gets all keys of one temporary server, and no others. */
 export interface ShardLoad {
@@ -58,11 +58,12 @@ const REQUIRED_COMMANDS = [
  * @throws Failure, Cancelled, NoRoute, NoReply
  */
 export async function planLoading(
+  { monitor, to: target }: RestoreWork,
   plan: RestorePlan,
   minBytes: number,
   signal: AbortSignal,
 ): Promise<ShardLoad[] | string> {
-  const { monitor, from: sources, to: target } = plan;
+  const sources = plan.from;
   const { topology } = target;
   if (plan.keys === 0 || sum(sources.map(({ bytes }) => bytes)) < minBytes) return 'there is little data';
   if (topology.origin !== 'created') return 'its files belong to somebody else';
@@ -80,7 +81,7 @@ export async function planLoading(
     loads.map(async (load) => {
       const reasons = await settleAll([
         whyServersPreventLoading(monitor, load.master),
-        whyRoomIsShort(plan, load, loads, signal),
+        whyRoomIsShort(monitor, plan, load, loads, signal),
       ]);
       return reasons.flatMap((why) => (why ? [`${load.master.name}: ${why}`] : []));
     }),
@@ -167,12 +168,13 @@ const FILES_PER_NODE = 3;
 const SPARE_FACTOR = 1.5;
 
 async function whyRoomIsShort(
+  monitor: EngineAccess,
   plan: RestorePlan,
   { source, master }: ShardLoad,
   allLoads: readonly ShardLoad[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const engine = await plan.monitor.connect();
+  const engine = await monitor.connect();
   const problemWith = await createMemoryCheck(engine, plan, master);
   if (problemWith(source.bytes * SPARE_FACTOR)) return 'memory is short';
   // All nodes and temporary servers may share one disk.

@@ -20,7 +20,8 @@ import { assertReadable } from './restore-keys';
 import type { RestoreTarget, RestoreWork, TargetMaster } from './restore-target';
 import { dropUnrestorableRules } from './time-series';
 
-export interface RestorePlan extends RestoreWork {
+/** What a restore puts into its target, and what it cannot carry over. */
+export interface RestorePlan {
   readonly from: readonly LoadedServer[];
   readonly keys: number;
   readonly libraries: FunctionLibraries;
@@ -32,7 +33,7 @@ export interface RestorePlan extends RestoreWork {
 }
 
 /** Finds out what can be restored, and how. Changes nothing in the target. @throws Failure, Cancelled */
-export async function planRestore(
+export async function prepareRestore(
   restore: RestoreWork,
   sources: readonly LoadedServer[],
   modules: readonly LoadedModule[],
@@ -44,7 +45,6 @@ export async function planRestore(
   const moduleData = await planModuleData(restore, sources, modules);
   const ruleLosses = await dropUnrestorableRules(restore, sources, modules);
   return {
-    ...restore,
     from: sources,
     keys: sum(sources.map(({ keys }) => sum(keys.values()))),
     libraries: functions.libraries,
@@ -99,8 +99,9 @@ async function planFunctions(
 }
 
 /** A sentence for each shard that has too little memory for its share of the data. @throws Failure, Cancelled */
-export async function findRestoreMemoryProblems(plan: RestorePlan): Promise<Text[]> {
-  const { monitor, from: sources, to: target } = plan;
+export async function findRestoreMemoryProblems(restore: RestoreWork, plan: RestorePlan): Promise<Text[]> {
+  const { monitor, to: target } = restore;
+  const sources = plan.from;
   const engine = await monitor.connect();
   const dataBytes = sum(sources.map(({ bytes }) => bytes));
   const shards = await Promise.all(
@@ -108,7 +109,7 @@ export async function findRestoreMemoryProblems(plan: RestorePlan): Promise<Text
   );
   const problemsWithAllData = shards.flatMap(({ check }) => check(dataBytes) ?? []);
   if (problemsWithAllData.length === 0 || shards.length === 1) return problemsWithAllData;
-  const usage = await usageByOwner(plan);
+  const usage = await usageByOwner(restore, sources);
   const scale = dataBytes / Math.max(1, sum(usage.values()));
   return shards.flatMap(({ master, check }) => check(scale * (usage.get(master) ?? 0)) ?? []);
 }
@@ -152,11 +153,10 @@ export async function createMemoryCheck(
 }
 
 /** Measures every key: with hash tags or a few large values, a master's number of slots says little. */
-async function usageByOwner({
-  from: sources,
-  to: target,
-  operation,
-}: RestorePlan): Promise<Map<TargetMaster, number>> {
+async function usageByOwner(
+  { to: target, operation }: RestoreWork,
+  sources: readonly LoadedServer[],
+): Promise<Map<TargetMaster, number>> {
   const usage = new Map<TargetMaster, number>();
   for (const server of sources) {
     for await (const { db, keys } of scanKeys(server, operation.signal)) {

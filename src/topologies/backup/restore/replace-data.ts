@@ -55,7 +55,9 @@ interface Baseline {
   readonly infoBefore: ReadonlyMap<string, string>;
 }
 
-interface ReplacementPlan extends RestorePlan {
+/** The context of the steps that fill the target. */
+interface ReplacementWork extends RestoreWork {
+  readonly plan: RestorePlan;
   readonly baselines: readonly Baseline[];
 }
 
@@ -66,17 +68,19 @@ interface ReplacementPlan extends RestorePlan {
  * @throws Failure, Cancelled; LossRefused if memory ran out after all
  */
 export async function replaceData(
+  restore: RestoreWork,
   plan: RestorePlan,
   staged: readonly StagedShard[] = [],
 ): Promise<ReplaceDataResult> {
-  const { to: target, operation, moduleData } = plan;
+  const { to: target, operation } = restore;
+  const { moduleData } = plan;
   const baselines = await Promise.all(
     target.masters.map(async (master) => ({ master, infoBefore: await queryInfo(master, 'all') })),
   );
-  const replacement = { ...plan, baselines };
+  const replacement = { ...restore, plan, baselines };
   operation.step(text('Deleting the current data'));
   await operation.proveLock?.();
-  await settleAll(target.masters.map((master) => resetMaster(plan, master, moduleData)));
+  await settleAll(target.masters.map((master) => resetMaster(restore, master, moduleData)));
   // Only now: until its flush, a full cache evicts keys of the previous data.
   const memoryAfterFlush = await Promise.all(
     target.masters.map(async (master) => ({ master, before: await readMemory(master.connection) })),
@@ -84,7 +88,7 @@ export async function replaceData(
   const fillResult = await (staged.length > 0 ? loadSnapshots(replacement, staged) : copyKeys(replacement));
   const { rejected, differences } = fillResult;
   const { missing, different, extra, unchecked } = differences;
-  await assertSameMasters(plan);
+  await assertSameMasters(restore);
   const { shortage, evictions, evicted, areMany } = await findMemoryLosses(plan, memoryAfterFlush, rejected);
   refuseLoss(operation, shortage, text('Raise the memory limit.'));
   const unexplainedMissing = shortage.length > 0 ? 0 : Math.max(0, missing - evicted);
@@ -125,18 +129,18 @@ interface FillResult {
   readonly differences: DifferenceCounts;
 }
 
-async function copyKeys(plan: ReplacementPlan): Promise<FillResult> {
-  const { from: sources, to: target, operation, baselines } = plan;
+async function copyKeys(work: ReplacementWork): Promise<FillResult> {
+  const { plan, to: target, operation, baselines } = work;
   await operation.proveLock?.();
   await settleAll(target.masters.map((master) => restoreFunctions(master, plan.libraries)));
   const onCopied = progressCounter(operation, (count) =>
     text('Restoring keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
   );
-  const copyResults = await settleAll(sources.map((server) => restoreKeys(plan, server, onCopied)));
+  const copyResults = await settleAll(plan.from.map((server) => restoreKeys(work, server, onCopied)));
   const rejected = sum(copyResults.map((one) => one.rejected));
   const protectionRemarks = copyResults.flatMap((one) => one.protectionRemark ?? []).slice(0, 1);
   const lagRemarks = (await settleAll(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
-  const differences = await verifyData(plan, async () => {
+  const differences = await verifyData(work, async () => {
     // RESTORE verifies the checksum of each value. Only a comparison shows what a module makes of its value.
     const targetCounts = await countKeysByDatabase(target);
     return (
@@ -148,9 +152,9 @@ async function copyKeys(plan: ReplacementPlan): Promise<FillResult> {
   return { rejected, remarks: [...lagRemarks, ...protectionRemarks], differences };
 }
 
-async function loadSnapshots(plan: ReplacementPlan, staged: readonly StagedShard[]): Promise<FillResult> {
-  const { operation, baselines } = plan;
-  const loadedShards = await settleAll(staged.map((shard) => loadSnapshot(plan, shard)));
+async function loadSnapshots(work: ReplacementWork, staged: readonly StagedShard[]): Promise<FillResult> {
+  const { plan, operation, baselines } = work;
+  const loadedShards = await settleAll(staged.map((shard) => loadSnapshot(work, shard)));
   const loadedOn = (master: TargetMaster): LoadedShard | undefined =>
     loadedShards.find((one) => one.master === master);
   await operation.proveLock?.();
@@ -176,7 +180,7 @@ async function loadSnapshots(plan: ReplacementPlan, staged: readonly StagedShard
       keys + expiredSince >= counts.keys
     );
   };
-  const differences = await verifyData(plan, async () =>
+  const differences = await verifyData(work, async () =>
     (await Promise.all(baselines.map(hasAllData))).every(Boolean),
   );
   return { rejected: 0, remarks: lagRemarks.flat(), differences };
@@ -187,19 +191,19 @@ async function loadSnapshots(plan: ReplacementPlan, staged: readonly StagedShard
  * @param hasAllData whether they have verified the checksums of all that they were sent, and have as many keys
  */
 async function verifyData(
-  plan: ReplacementPlan,
+  work: ReplacementWork,
   hasAllData: () => Promise<boolean>,
 ): Promise<DifferenceCounts> {
-  const { from: sources, to: target, operation } = plan;
+  const { plan, to: target, operation } = work;
   const onCompared = progressCounter(operation, (count) =>
     text('Checking keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
   );
   onCompared(0);
   throwIfCancelled(operation.signal);
-  if ((await hasAllData()) && !(await haveOtherWrites(plan)))
+  if ((await hasAllData()) && !(await haveOtherWrites(work)))
     return { missing: 0, different: 0, extra: 0, unchecked: 0 };
   operation.step(text('The checksums do not prove that the data is complete, so each key is compared'));
-  return compareKeys(sources, target, onCompared, operation.signal);
+  return compareKeys(plan.from, target, onCompared, operation.signal);
 }
 
 /** Waits until a master's replicas have received what was written. @returns a remark if some have not */
@@ -260,14 +264,14 @@ async function findMemoryLosses(
 }
 
 /** Keys that other clients have written are no reason to undo a restore: the same would happen to the previous data. */
-async function assertNoDifferences(plan: ReplacementPlan, differences: DifferenceCounts): Promise<void> {
+async function assertNoDifferences(work: ReplacementWork, differences: DifferenceCounts): Promise<void> {
   const { missing, different, extra, example } = differences;
   if (missing + different + extra === 0) return;
-  const othersWrote = await haveOtherWrites(plan);
+  const othersWrote = await haveOtherWrites(work);
   if (othersWrote && missing === 0) return;
   const what =
     missing > 0
-      ? text('{0} of {1} keys are missing', formatCount(missing), formatCount(plan.keys))
+      ? text('{0} of {1} keys are missing', formatCount(missing), formatCount(work.plan.keys))
       : text('{0} keys differ from the backup', formatCount(different + extra));
   throw new Failure(what, {
     why: example,
@@ -278,7 +282,7 @@ async function assertNoDifferences(plan: ReplacementPlan, differences: Differenc
   });
 }
 
-const haveOtherWrites = async ({ baselines }: ReplacementPlan): Promise<boolean> =>
+const haveOtherWrites = async ({ baselines }: ReplacementWork): Promise<boolean> =>
   (await Promise.all(baselines.map(hasOtherWrites))).includes(true);
 
 const RESTORE_COMMAND_PATTERN = /^(restore|flushall|unlink|bless(\|set)?|function\|.*)$/;

@@ -16,6 +16,7 @@ import type { StagedSnapshot } from './load-snapshot';
 import { LOADED_SNAPSHOT_PATH } from './loaded-server';
 import { planLoading, type ShardLoad } from './prepare-loading';
 import type { RestorePlan } from './prepare-restore';
+import type { RestoreWork } from './restore-target';
 
 export interface StagedShard extends StagedSnapshot {
   readonly savedKeys: number;
@@ -36,11 +37,12 @@ export type Staging = Promise<readonly StagedShard[]>;
  * @throws what `action` throws; Failure, Cancelled
  */
 export async function withStagedSnapshots<T>(
+  restore: RestoreWork,
   plan: RestorePlan,
   minBytes: number,
   action: (staging: Staging) => Promise<T>,
 ): Promise<T> {
-  const { monitor, operation } = plan;
+  const { monitor, operation } = restore;
   const abortController = new AbortController();
   const signal = AbortSignal.any([operation.signal, abortController.signal]);
   const shards: StagedShard[] = [];
@@ -48,7 +50,7 @@ export async function withStagedSnapshots<T>(
     abortController.abort();
     for (const { file } of shards.splice(0)) file.release();
   };
-  const fallbackMessage = `${plan.to.topology.name}: copying keys instead of loading snapshots`;
+  const fallbackMessage = `${restore.to.topology.name}: copying keys instead of loading snapshots`;
   const fallBackToCopying = async (error: unknown): Promise<[]> => {
     throwIfCancelled(signal);
     release();
@@ -61,7 +63,7 @@ export async function withStagedSnapshots<T>(
     return [];
   };
   const prepare = async (): Promise<PreparedLoad[]> => {
-    const loads = await planLoading(plan, minBytes, signal);
+    const loads = await planLoading(restore, plan, minBytes, signal);
     if (typeof loads === 'string') {
       monitor.log.info(`${fallbackMessage}: ${loads}`);
       return [];

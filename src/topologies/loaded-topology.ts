@@ -23,5 +23,5 @@ export async function waitForLoadedTopology(
     except === undefined
       ? loadingNodesFor(topology, action)
       : topology.nodes.filter((node) => isLoadingData(node) && node !== findNodeByName(topology, except));
-  return waitForLoading(app.forId(topology.id).monitor, topology, loading, operation);
+  return waitForLoading({ monitor: app.forId(topology.id).monitor, topology, operation }, loading);
 }

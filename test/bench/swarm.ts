@@ -119,14 +119,9 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
     const [from, to] = [master(topology, 0), master(topology, 1)];
     const start = performance.now();
     const moves = [moveOf(from, to, firstSlots(from, SLOTS))];
-    const { outcome } = await moveSlots(
-      monitor,
-      new MigrationRegistry(),
-      id,
-      moves,
-      { method: 'keyByKey' },
-      work,
-    );
+    const { outcome } = await moveSlots({ monitor, operation: work }, new MigrationRegistry(), id, moves, {
+      method: 'keyByKey',
+    });
     if (outcome !== 'done') throw new Error(`the slots were not moved: ${outcome}`);
     const moved = (performance.now() - start) / 1000;
     const busy = await calm(0.6);

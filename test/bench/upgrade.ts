@@ -43,7 +43,7 @@ async function compare(fixture: Fixture, spec: Spec, say: Say): Promise<BenchRow
   for (let i = 0; i < FAILOVERS; i++)
     plain.push((await underWriteApart(id, (master) => runFailover(monitor, id, master, work()))).waitedMs);
   const { result, waitedMs, lost, acknowledged } = await underWriteApart(id, () =>
-    rollingRestart(monitor, id, { image: 'redis:8.0' }, work()),
+    rollingRestart({ monitor, operation: work() }, id, { image: 'redis:8.0' }),
   );
   if (result.backup) await deleteBackup(await fixture.engine(), result.backup.id);
   say(

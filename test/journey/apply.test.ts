@@ -24,8 +24,12 @@ async function writeSeed(testbed: Testbed, folder: string): Promise<void> {
       'seeded',
       'yes',
     );
-    const backup = await createBackup(fixture.monitor, source.id, source.name, work());
-    await exportBackup(fixture.monitor, backup, folder, work());
+    const backup = await createBackup(
+      { monitor: fixture.monitor, operation: work() },
+      source.id,
+      source.name,
+    );
+    await exportBackup({ monitor: fixture.monitor, operation: work() }, backup, folder);
   } finally {
     await fixture.dispose();
   }

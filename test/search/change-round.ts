@@ -48,9 +48,8 @@ export async function runChanges(plan: ChangePlan, hear: (line: string) => void)
     // A version change leaves a backup.
     const { saved } = await listBackups(await fixture.engine());
     await deleteBackups(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       saved.filter(({ topology }) => topology.id === id),
-      work(),
     );
     await fixture.dispose();
   }

@@ -379,7 +379,7 @@ class Round implements RoundResult {
     const announced = (await listBackups(engine)).saved.filter(
       (one) => one.topology.name === name && this.#told.includes(`is in the backup “${one.name}”`),
     );
-    await deleteBackups(this.#app.monitor, announced, work());
+    await deleteBackups({ monitor: this.#app.monitor, operation: work() }, announced);
     const saved = await savedVolumes(engine, name);
     const containers = await engine.docker.listContainers({ all: true, filters: { label: [LABEL.held] } });
     const held = containers.filter(({ Mounts }) => Mounts.some(({ Name }) => Name?.startsWith(name)));

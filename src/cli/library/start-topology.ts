@@ -350,7 +350,7 @@ async function withoutBackups<T>(
     return await action();
   } finally {
     const newBackups = (await listOwnBackups()).filter(({ id }) => !existingIds.has(id));
-    await deleteBackups(app.monitor, newBackups, operation);
+    await deleteBackups({ monitor: app.monitor, operation }, newBackups);
   }
 }
 

@@ -241,7 +241,7 @@ async function restoreKeys(
 async function exportBackupFiles(invocation: CliInvocation, name: string, folder: string): Promise<void> {
   const { app, out, operation } = invocation;
   const backup = selectBackup((await readBackups(invocation)).saved, name);
-  const { files, what } = await exportBackup(app.monitor, backup, folder, operation);
+  const { files, what } = await exportBackup({ monitor: app.monitor, operation }, backup, folder);
   out.result({ files }, renderForCli(what));
 }
 
@@ -249,7 +249,7 @@ async function removeBackups(invocation: CliInvocation, names: readonly string[]
   const { app, out, operation } = invocation;
   const { saved, unfinished } = await readBackups(invocation);
   const backups = [...new Set(names.map((name) => selectBackup([...saved, ...unfinished], name)))];
-  await deleteBackups(app.monitor, backups, operation);
+  await deleteBackups({ monitor: app.monitor, operation }, backups);
   const removed = backups.map(({ name }) => name);
   out.result(
     { removed },

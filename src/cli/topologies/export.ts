@@ -83,7 +83,7 @@ async function exportFile(
   const isScript = format === 'script';
   const exportSource = isScript
     ? await readBlueprint(app.monitor, topology.id, operation.signal, format)
-    : await specWithRunningSettings(app.monitor, topology, operation);
+    : await specWithRunningSettings({ monitor: app.monitor, topology, operation });
   for (const remark of exportSource.remarks) out.warn(remark);
   const content =
     'spec' in exportSource

@@ -261,7 +261,7 @@ export class ProjectBackups implements AsyncDisposable {
       }
       const { saved: existingBackups } = await listBackups(await monitor.connect(), lockedOperation.signal);
       const name = safetyBackupName(topology.name, monitor.now(), existingBackups);
-      const backup = await createBackup(monitor, topology.id, name, lockedOperation, {
+      const backup = await createBackup({ monitor, operation: lockedOperation }, topology.id, name, {
         ...cluster,
         isPaused,
       });

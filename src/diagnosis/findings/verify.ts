@@ -28,9 +28,8 @@ export async function verifyAndDiagnose(
   assertFindingsShown(topology);
   const isLockedOut = await isRestoring(app.monitor, topology.id);
   const readinessChecks = await verifyTopology(
-    app.monitor,
+    { monitor: app.monitor, operation },
     topology.id,
-    operation,
     allowWrites && !isLockedOut,
   );
   if (isLockedOut)

@@ -205,7 +205,8 @@ async function executeStep(context: StepContext, step: RepairStep): Promise<void
     case 'finishCreation':
       return finishCreation(monitor, topology.id, operation);
     case 'endAddition':
-      if (step.how === 'finish') remarks.push(...(await finishAddition(monitor, step.node.id, operation)));
+      if (step.how === 'finish')
+        remarks.push(...(await finishAddition({ monitor, operation }, step.node.id)));
       else await removeAddition(context, step.addition);
       return;
     case 'rebuild': {
@@ -261,7 +262,9 @@ async function takeOver(context: StepContext, { node: to, kills, isForStart }: P
     throw new Failure(
       text('{0} is still running and may be serving clients, so it is not replaced', promotion.fenced.name),
     );
-  const result = await runPromotion(monitor, topology.id, to.id, promotion.method, operation, { isForStart });
+  const result = await runPromotion({ monitor, operation }, topology.id, to.id, promotion.method, {
+    isForStart,
+  });
   remarks.push(...(result.remarks ?? []));
 }
 

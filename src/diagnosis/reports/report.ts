@@ -68,7 +68,7 @@ async function readSetup(
   const snapshot = await queryTopology(app, topologyId);
   const isPartial = snapshot.spec && snapshot.state === 'partial';
   const topology = isPartial
-    ? { ...snapshot, spec: await specToExport(app.monitor, snapshot, operation) }
+    ? { ...snapshot, spec: await specToExport({ monitor: app.monitor, topology: snapshot, operation }) }
     : snapshot;
   operation.step(text('Reading the configuration of {0}', topology.name));
   const nodes = await pLimit(MAX_CONCURRENT_READS).map(topology.nodes.filter(hasContainer), async (node) => {

@@ -23,7 +23,10 @@ export async function planPossibleDrill(
   holdMs?: number,
 ): Promise<DrillPlan> {
   if (fault === 'partition')
-    await checkPartition(monitor, planPartition(topology, [node.id]), { signal: NEVER_ABORTED, step() {} });
+    await checkPartition(
+      { monitor, operation: { signal: NEVER_ABORTED, step() {} } },
+      planPartition(topology, [node.id]),
+    );
   const persistence = await readPersistence(monitor, { node, topology });
   const isInCluster = topology.shape === 'cluster' && observedRole(node) !== undefined;
   const timeout = isInCluster

@@ -94,7 +94,7 @@ async function restoreWithSettings(
   // A partition may have lasted long, so what programs wrote to a replaced master is backed up.
   const remarks =
     drill.fault === 'partition'
-      ? (await runHeal(monitor, topology.id, operation)).remarks
+      ? (await runHeal({ monitor, operation }, topology.id)).remarks
       : (await restoreNode(task, drill, node)).map(({ what }) => what);
   return [...settingRemarks, ...remarks, ...(await undoSettings(hasProcess(node) ? [] : [node.id]))];
 }

@@ -74,7 +74,7 @@ export function createVictimControl(
       };
       const unsaved = record.persistence === 'none' ? [id] : [];
       const options = { comesBack: true, isFault: true, unsaved };
-      const startRemarks = await bringNodesBack(monitor, [id], uncancelable, start, options);
+      const startRemarks = await bringNodesBack({ monitor, operation: uncancelable }, [id], start, options);
       const confirmationRemarks = await confirmStarted(monitor, [id], uncancelable);
       remarks.push(...[...startRemarks, ...confirmationRemarks].map(({ what }) => what));
     },

@@ -199,7 +199,7 @@ export async function proposeApply(
   const restartCheck =
     restart &&
     (await runOperation(app, loaded, operationOptions, operation, (context) =>
-      checkRestart(app.monitor, loaded.id, restart.change, context),
+      checkRestart({ monitor: app.monitor, operation: context }, loaded.id, restart.change),
     ));
   const hasChanges = changesAnything(plan);
   const effective = effectiveDifferences(plan);
@@ -261,10 +261,8 @@ export async function readDifferences(
   let running = await readRunningSettings(monitor, topology, settings);
   // Starting a server takes a second, so that is only done if a value may just be spelled differently.
   if (settings.some((setting) => differsOnAnyNode(running.data, setting.name, wantedValue(setting)))) {
-    settings = await trySettings(monitor, topology, goal.current, directives, {
-      signal: NEVER_ABORTED,
-      step() {},
-    });
+    const operation = { signal: NEVER_ABORTED, step() {} };
+    settings = await trySettings({ monitor, topology, operation }, goal.current, directives);
     running = await readRunningSettings(monitor, topology, settings);
   }
   return [...planApply(running, goal, settings).differences, ...ports];

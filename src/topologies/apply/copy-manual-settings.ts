@@ -1,5 +1,4 @@
 import { aclEntryName, differingUsers } from '../../core/model/config/server-settings';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -9,6 +8,7 @@ import { findDataMasters } from '../backup/data-masters';
 import { REWRITE_COMMAND } from '../nodes/commands';
 import { wrapServerError } from '../nodes/server-errors';
 import { applySettings, readSettings } from '../nodes/server-settings';
+import type { Work } from '../nodes/task';
 import { manuallyChangedSettings, readBaselineSettings } from '../servers/manual-changes';
 import { isDataNode } from '../servers/node-change';
 import { TRIAL_OVERRIDDEN_DIRECTIVES } from '../servers/trial-server';
@@ -85,11 +85,10 @@ export async function readManualSettings(
  * @throws Failure
  */
 export async function copyManualSettings(
-  monitor: ServerAccess,
+  { monitor, operation }: Work<ServerAccess>,
   source: TopologySnapshot,
   copy: TopologySnapshot,
   manualSettings: ManualSettings,
-  operation: OperationContext,
 ): Promise<Text[]> {
   const names = [...manualSettings.config.keys(), ...[...manualSettings.users.keys()].map(aclEntryName)];
   const skipped = new Set(manualSettings.skipped);

@@ -37,7 +37,7 @@ export async function prepareApply(
   request: ApplyRequest,
   earlierPlan?: ApplyPlan,
 ): Promise<ApplyPlan> {
-  const { monitor, operation } = work;
+  const { monitor } = work;
   await monitor.relist();
   const queried = await monitor.query(topologyId, { retry: true });
   const topology = queried.unfinishedChange?.rebalance
@@ -53,7 +53,7 @@ export async function prepareApply(
     );
   const settings = canReuseSettings
     ? earlierPlan.settings
-    : await trySettings(monitor, topology, goal.wanted, directives, operation);
+    : await trySettings({ ...work, topology }, goal.wanted, directives);
   const plan = planApply(await readRunningSettings(monitor, topology, settings), goal, settings);
   const losses = await checkSize(work, plan);
   return {

@@ -3,7 +3,6 @@ import { directiveLines, directiveValue } from '../../core/model/config/directiv
 import { DATA_CONF_PATH } from '../../core/model/config/node-paths';
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { withUntestedVersionAdvice } from '../../core/model/images/untested-version';
-import type { OperationContext } from '../../core/model/operation-context';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
@@ -15,6 +14,7 @@ import { ServerError } from '../../core/redis/reply';
 import { isDataHandle, type NodeHandle, remainingNodes } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
 import { failWith, wrapServerError } from '../nodes/server-errors';
+import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { withBusSetting } from '../server-config/cluster-bus';
 import { dataAuthLines } from '../server-config/server-config';
@@ -86,11 +86,9 @@ export async function readRunningSettings(
  * @throws Failure with the server's message if it rejects a line; Cancelled
  */
 export async function trySettings(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task,
   spec: Spec,
   directives: readonly string[],
-  operation: OperationContext,
 ): Promise<WantedSetting[]> {
   const node = topology.nodes.find(isDataNode);
   if (!node || directives.length === 0) return [];

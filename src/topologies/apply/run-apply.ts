@@ -116,7 +116,12 @@ async function runStep(run: ApplyRun, step: ApplyStep | SizeStep): Promise<reado
       return withMigrationProgress(run, () => finishMigration(monitor, migrations, id, operation, budgetMs));
     case 'restart': {
       await record.recordProgress({ restarting: true, image: step.change.image });
-      const { backup, notes } = await rollingRestart(monitor, id, step.change, operation, run.restartCheck);
+      const { backup, notes } = await rollingRestart(
+        { monitor, operation },
+        id,
+        step.change,
+        run.restartCheck,
+      );
       run.backup = backup?.name;
       await record.recordProgress({ restarting: false, image: undefined }, { image: plan.goal.wanted.image });
       return notes;
@@ -152,7 +157,7 @@ async function runStep(run: ApplyRun, step: ApplyStep | SizeStep): Promise<reado
       if (shares.kind === 'nothing') return [];
       return withoutReplicaMigration(monitor, step.drained, () =>
         withMigrationProgress(run, () =>
-          moveSlots(monitor, migrations, id, shares.moves, { budgetMs }, operation),
+          moveSlots({ monitor, operation }, migrations, id, shares.moves, { budgetMs }),
         ),
       );
     }
@@ -191,7 +196,7 @@ async function runAddition(
   const addition = await prepareAddition(monitor, plan.topology.id, request);
   // The topology has the old spec until the end, but new nodes start with the new settings.
   const spec = withSettingsOf(plan.goal.wanted, addition.spec);
-  return addNodes(monitor, { ...addition, spec }, operation, { slotsFollow: true });
+  return addNodes({ monitor, operation }, { ...addition, spec }, { slotsFollow: true });
 }
 
 async function runRemoval(

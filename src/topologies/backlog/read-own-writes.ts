@@ -14,6 +14,7 @@ import { parseKeyPositions } from '../../core/model/slots/key-positions';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { asArray } from '../../core/model/util/json';
+import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { BacklogReader } from '../../core/redis/replication-stream';
 import { NoReply } from '../../core/redis/reply';
@@ -48,7 +49,7 @@ interface RelatedNode {
  * @throws Failure, Cancelled
  */
 export async function readUnreplicatedWrites(
-  task: Task,
+  task: Task<ServerAccess>,
   master: NodeSnapshot,
   { isPaused = false }: { readonly isPaused?: boolean } = {},
 ): Promise<UnreplicatedWrites | undefined> {
@@ -61,7 +62,7 @@ export async function readUnreplicatedWrites(
 }
 
 async function readBacklog(
-  task: Task,
+  task: Task<ServerAccess>,
   master: NodeSnapshot,
   pausesMs: readonly number[],
 ): Promise<UnreplicatedWrites | undefined> {
@@ -128,7 +129,7 @@ async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]
 }
 
 /** INFO reports only each master's last promotion. The logs are read if that does not lead to another master. */
-async function findForks(task: Task, master: NodeSnapshot): Promise<StreamFork[]> {
+async function findForks(task: Task<TopologyReader>, master: NodeSnapshot): Promise<StreamFork[]> {
   const { monitor, topology } = task;
   const forks = forksInReplies(topology);
   const position = streamPositionOf(master);
@@ -139,7 +140,7 @@ async function findForks(task: Task, master: NodeSnapshot): Promise<StreamFork[]
 
 /** The nodes that share history with the master. The node that lacks the most comes first. */
 function findRelatedNodes(
-  { topology }: Task,
+  { topology }: Task<TopologyReader>,
   master: NodeSnapshot,
   endPosition: StreamPosition,
   forks: readonly StreamFork[],
@@ -170,7 +171,7 @@ async function resolveKeys(connection: NodeConnection, { unresolved }: WriteList
 
 /** The deletions of keys that the other node lacks too. Nothing is lost with them, whether they are expiries or not. */
 async function findDeletionsMissingOn(
-  { monitor }: Task,
+  { monitor }: Task<ServerAccess>,
   otherNode: NodeSnapshot,
   deletions: readonly ReplicatedWrite[],
 ): Promise<Set<ReplicatedWrite>> {

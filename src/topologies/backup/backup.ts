@@ -11,6 +11,7 @@ import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { waitForPortsOrNotify } from '../create/published-ports';
 import { waitForLoadedTopology } from '../loaded-topology';
+import type { Work } from '../nodes/task';
 import { outcomeWithRemarks } from '../operations/activity-entry';
 import { runOperation } from '../run-operation';
 import { totalBytes, totalKeys, withSafetyBackup } from './backup-layout';
@@ -41,7 +42,12 @@ export async function backUpTopology(
   const doing = text('Backing up the data of {0}', topology.name);
   const operationOptions = { doing, effects: {}, leavesNothing: true };
   const backup = await runOperation(app, topology, operationOptions, operation, async (context) =>
-    createBackup(app.monitor, topology.id, name, context, await findKeyHolders(app.monitor, topology.id)),
+    createBackup(
+      { monitor: app.monitor, operation: context },
+      topology.id,
+      name,
+      await findKeyHolders(app.monitor, topology.id),
+    ),
   );
   const keys = formatCount(totalKeys(backup));
   const bytes = formatBytes(totalBytes(backup));
@@ -106,7 +112,7 @@ export async function restoreAsNewTopology(
   operation: OperationContext,
 ): Promise<{ readonly id: string; readonly what: Text }> {
   const { monitor } = app;
-  const { id, restored } = await createAndRestore(monitor, backup, name, operation, (createdId) =>
+  const { id, restored } = await createAndRestore({ monitor, operation }, backup, name, (createdId) =>
     restoreInto(app, backup, requireExisting(monitor.store.get(createdId)), operation, true),
   );
   await waitForPortsOrNotify(app, id, operation);
@@ -164,7 +170,8 @@ export async function importIntoTopology(
     { doing, effects: loadDataEffects(topology) },
     operation,
     async (context) =>
-      (seed?.isExpendable && (await loadSeed(app.monitor, data, topology.id, context))) ||
+      (seed?.isExpendable &&
+        (await loadSeed({ monitor: app.monitor, operation: context }, data, topology.id))) ||
       importData(app.monitor, data, topology.id, {
         ...context,
         keepsSafetyBackup: !seed && outlivesRuns(app, topology.id),
@@ -181,9 +188,8 @@ export async function importIntoTopology(
 
 /** Deletes backups, and the remains of interrupted ones. @throws Failure */
 export async function deleteBackups(
-  monitor: EngineMonitor,
+  { monitor, operation }: Work<EngineMonitor>,
   backups: readonly Pick<Backup, 'id' | 'name'>[],
-  operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   try {

@@ -53,6 +53,7 @@ import {
 import { intendedSpec } from '../export/current-spec';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { wrapServerError } from '../nodes/server-errors';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../servers/temporary-server';
 import {
@@ -77,12 +78,12 @@ import { findForeignSlots } from './restore/overlap';
  * @throws Failure, Cancelled
  */
 export async function createBackup(
-  monitor: NodeControl,
+  work: Work,
   topologyId: string,
   name: string,
-  operation: OperationContext,
   sources?: BackupSources,
 ): Promise<Backup> {
+  const { monitor, operation } = work;
   const engine = await monitor.connect();
   const takenNames = (await listBackups(engine, operation.signal)).saved.map((backup) => backup.name);
   const problem = backupNameProblem(name, takenNames);
@@ -90,7 +91,7 @@ export async function createBackup(
   const masters = sources ?? (await findDataMasters(monitor, topologyId));
   const id = randomUUID();
   try {
-    const shards = await copyDumpFiles(monitor, engine, masters, { id, name: name.trim() }, operation);
+    const shards = await copyDumpFiles(work, engine, masters, { id, name: name.trim() });
     const ownWrites = sources?.ownWrites && summarizeUnreplicatedWrites(sources.ownWrites);
     const backup = toBackupRecord(masters, { id, name: name.trim(), at: monitor.now(), shards, ownWrites });
     // Created last: a backup without its record is unfinished.
@@ -131,7 +132,7 @@ export async function backUpNode(
   const source = standIn
     ? { ...node, container: { ...requireContainer(node), id: standIn.containerId } }
     : node;
-  return createBackup(monitor, topology.id, name, operation, {
+  return createBackup({ monitor, operation }, topology.id, name, {
     topology,
     masters: [source],
     standIn,
@@ -193,11 +194,10 @@ const countSlotOwners = (node: NodeSnapshot): number =>
  * @throws Failure, Cancelled; the caller removes the volume
  */
 async function copyDumpFiles(
-  monitor: ServerAccess,
+  { monitor, operation }: Work<ServerAccess>,
   engine: Engine,
   { topology, masters, standIn, isPaused, ownWrites, connect }: BackupSources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
-  operation: OperationContext,
 ): Promise<BackupShard[]> {
   const { signal } = operation;
   const savingMasters = masters.map(

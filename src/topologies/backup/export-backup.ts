@@ -12,6 +12,7 @@ import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import type { EngineAccess } from '../../core/monitor/roles';
+import type { Work } from '../nodes/task';
 import { ensureImage } from '../servers/inspect-image';
 import { backupVolumeName, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from './backup-volume';
@@ -25,10 +26,9 @@ import { copyProgress } from './restore/progress';
  * @throws Failure, Cancelled
  */
 export async function exportBackup(
-  monitor: EngineAccess,
+  { monitor, operation }: Work<EngineAccess>,
   backup: Backup,
   folder: string,
-  operation: OperationContext,
 ): Promise<{ readonly files: readonly string[]; readonly what: Text }> {
   const engine = await monitor.connect();
   let staging: string | undefined;

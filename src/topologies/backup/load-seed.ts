@@ -3,14 +3,15 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { stageFile } from '../../core/docker/files/staged-file';
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLost } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { EngineAccess, NodeControl } from '../../core/monitor/roles';
+import type { EngineAccess } from '../../core/monitor/roles';
 import { CreationRestartNeeded } from '../create/create-topology';
 import { readDumpFileLocation, waitForSnapshot } from '../data-files/consistent-save';
 import { querySetting, runInDatabase } from '../nodes/keyspace';
 import { isExpectedError } from '../nodes/server-errors';
+import type { Work } from '../nodes/task';
 import { DUMP_FILE } from './backup-layout';
 import { checkSnapshotHeads } from './check-beginning';
 import { measureDataFile } from './data-file';
@@ -28,10 +29,9 @@ import type { RestoreOutcome } from './restore-backup';
  *   as with expired keys in a database that the master lacks; Failure, Cancelled
  */
 export async function loadSeed(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   { sources, remarks }: FoundData,
   topologyId: string,
-  operation: OperationContext,
 ): Promise<RestoreOutcome | undefined> {
   const target = openRestoreTarget(monitor, await findDataMasters(monitor, topologyId));
   const { topology } = target;

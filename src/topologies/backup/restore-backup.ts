@@ -21,6 +21,7 @@ import { createTopology } from '../create/create-topology';
 import { generatePassword } from '../create/new-secrets';
 import { sum } from '../nodes/keyspace';
 import { wrapServerError } from '../nodes/server-errors';
+import type { Work } from '../nodes/task';
 import { removeByLabel } from '../removal/remove-topology';
 import { stopTrafficForRestore } from '../traffic/restore-exclusion';
 import { type SnapshotFiles, safetyBackupName, totalKeys } from './backup-layout';
@@ -69,10 +70,9 @@ export function restoreBackup(
   minSnapshotLoadBytes = MIN_SNAPSHOT_LOAD_BYTES,
 ): Promise<RestoreOutcome> {
   return withCheckedPlan(
-    monitor,
+    { monitor, operation },
     backup,
     topologyId,
-    operation,
     async ({ restore, plan, overlapRemarks, lockout: { nodes } }) => {
       await stopTrafficForRestore(restore.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
       const { creator, release } = await takeWorkLease(await monitor.connect(), topologyId, monitor.log);
@@ -111,7 +111,7 @@ export function checkRestore(
   topologyId: string,
   operation: OperationContext,
 ): Promise<void> {
-  return withCheckedPlan(monitor, backup, topologyId, operation, async () => {});
+  return withCheckedPlan({ monitor, operation }, backup, topologyId, async () => {});
 }
 
 /** A restore whose losses the user has accepted, if it has any. */
@@ -123,10 +123,9 @@ interface CheckedRestore {
 }
 
 async function withCheckedPlan<T>(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   backup: SnapshotFiles,
   topologyId: string,
-  operation: OperationContext,
   action: (checked: CheckedRestore) => Promise<T>,
 ): Promise<T> {
   const target = openRestoreTarget(monitor, await findDataMasters(monitor, topologyId));
@@ -188,10 +187,9 @@ async function withPlan<T>(
  * @throws Failure, Cancelled
  */
 export async function createAndRestore(
-  monitor: Provisioner,
+  { monitor, operation }: Work<Provisioner>,
   backup: Backup,
   name: string,
-  operation: OperationContext,
   restore = (id: string) => restoreBackup(monitor, backup, id, operation),
 ): Promise<{ id: string; restored: RestoreOutcome }> {
   if (!backup.spec)
@@ -236,7 +234,7 @@ async function replaceSafely(
   const needsSafetyBackup =
     plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
   const safetyBackup = needsSafetyBackup
-    ? await createBackup(monitor, topology.id, name, operation, {
+    ? await createBackup({ monitor, operation }, topology.id, name, {
         ...(await findDataMasters(monitor, topology.id)),
         connect,
       })

@@ -81,7 +81,7 @@ export async function proposeClone(
           await monitor.relist();
           const target = await queryTopology(app, targetId);
           restored = await copyData(app, source, target, operation);
-          settingsRemarks = await copyManualSettings(monitor, source, target, manualSettings, operation);
+          settingsRemarks = await copyManualSettings({ monitor, operation }, source, target, manualSettings);
         },
       });
       const { keys, remarks: restoreRemarks = [] } = restored;
@@ -132,7 +132,8 @@ async function copyData(
     source,
     { ...operationOptions, leavesNothing: true },
     operation,
-    (context) => createBackup(monitor, source.id, suggestedBackupName(source.name, saved), context),
+    (context) =>
+      createBackup({ monitor, operation: context }, source.id, suggestedBackupName(source.name, saved)),
   );
   try {
     return await runOperation(

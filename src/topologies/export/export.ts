@@ -2,7 +2,6 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { hasImage } from '../../core/docker/images/images';
 import { assertActionPossible } from '../../core/model/conditions';
 import { Failure, requireExisting } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import { slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
@@ -11,6 +10,7 @@ import { requireContainer, topologyStructure } from '../../core/model/topology';
 import { findFreeName } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { findFreePorts, highestPort } from '../create/choose-ports';
+import type { Task } from '../nodes/task';
 import { readSpecIfUnused } from '../rebuild/unused-remains';
 import { readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { createAuthority } from '../tls/authority';
@@ -112,28 +112,19 @@ function lostMasters(topology: TopologySnapshot): NodeSnapshot[] {
 }
 
 /** The spec for a topology file that creates what a topology is meant to be. @throws Failure, Cancelled */
-export async function specToExport(
-  monitor: EngineMonitor,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-): Promise<Spec> {
+export async function specToExport(task: Task<EngineMonitor>): Promise<Spec> {
+  const { monitor, topology } = task;
   const { spec, state, nodes } = topology;
   if (!spec && nodes.length === 0) assertActionPossible(topology, 'export');
   // Only the volumes show whether the missing nodes were never created. Reading them is not worth downloading the
   // image.
   const canReadVolumes = spec && state === 'partial' && (await hasImage(await monitor.connect(), spec.image));
-  return (
-    (canReadVolumes && (await readSpecIfUnused({ monitor, topology, operation }))) || intendedSpec(topology)
-  );
+  return (canReadVolumes && (await readSpecIfUnused(task))) || intendedSpec(topology);
 }
 
 /** {@link specToExport}, with the settings that the servers have now. @throws Failure, Cancelled */
-export const specWithRunningSettings = async (
-  monitor: EngineMonitor,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-): Promise<ExportedSpec> =>
-  readRunningSpec(monitor, topology, await specToExport(monitor, topology, operation), operation.signal);
+export const specWithRunningSettings = async (task: Task<EngineMonitor>): Promise<ExportedSpec> =>
+  readRunningSpec(task.monitor, task.topology, await specToExport(task), task.operation.signal);
 
 const namesInUse = ({ store }: EngineMonitor): string[] =>
   store.topologies.flatMap(({ name, nodes }) => [

@@ -5,6 +5,7 @@ import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
 import { refuseLoss } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
+import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { compareReplica } from '../compare-data/compare-replica';
 import {
@@ -183,7 +184,7 @@ const UNREACHABLE_PATTERN =
   /no response$|timed out|no route|unreachable|bad address|not known|name resolution|Invalid argument$/i;
 
 async function connectionProblem(
-  { monitor, operation }: Task,
+  { monitor, operation }: Task<EngineAccess>,
   follower: FailoverNode,
   to: FailoverNode,
 ): Promise<Text | undefined> {
@@ -233,7 +234,11 @@ export async function readConsequences(
  * later full synchronization may have made up for them, so the data of both is compared.
  * @throws Failure, Cancelled, and connection errors
  */
-async function describeSkippedWrites(task: Task, master: FailoverNode, to: FailoverNode): Promise<Text[]> {
+async function describeSkippedWrites(
+  task: Task<ServerAccess>,
+  master: FailoverNode,
+  to: FailoverNode,
+): Promise<Text[]> {
   const comparison = await compareReplica(task.monitor, master.ref, to.ref, task.operation);
   return comparison.kind === 'different'
     ? [

@@ -51,7 +51,7 @@ export const promoteReplica = (
   operation: OperationContext,
 ): Promise<FailoverOutcome> =>
   runWithActivity(app, topology, to, 'forced', operation, (innerOperation) =>
-    runPromotion(app.monitor, topology.id, to.id, method, innerOperation),
+    runPromotion({ monitor: app.monitor, operation: innerOperation }, topology.id, to.id, method),
   );
 
 /**

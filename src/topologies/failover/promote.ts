@@ -5,18 +5,17 @@ import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/mo
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLost } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
 import { releaseHolds } from '../holds/release-holds';
 import { recordConsent } from '../newest-copy/record-stop';
 import { connectFailoverNodes, type FailoverNode, readRole } from '../nodes/node-handle';
 import { failWith, wrapServerError } from '../nodes/server-errors';
 import { findFailingOverSentinel, shardFor } from '../nodes/shard-roles';
-import type { Task } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { WriteBlocks } from '../write-pause/write-blocks';
 import { checkFailoverReadiness, probeReplicaOfRefusal, readConsequences } from './check-readiness';
@@ -56,23 +55,19 @@ interface PromoteOptions {
  * @throws Failure naming the node that did not respond as expected; Cancelled until the replica is promoted
  */
 export async function runPromotion(
-  monitor: NodeControl,
+  work: Work,
   topologyId: string,
   nodeId: string,
   method: PromoteMethod,
-  operation: OperationContext,
   { isForStart = false, isCompared }: PromoteOptions = {},
 ): Promise<FailoverOutcome> {
+  const { monitor, operation } = work;
   await monitor.connect();
   let topology = await monitor.query(topologyId);
   // Before the plan is final, because the master may return or be replaced during the wait.
   if (
     method === 'force' &&
-    (await waitUntilElectable(
-      { monitor, topology, operation },
-      replanPromotion(topology, nodeId, method),
-      true,
-    ))
+    (await waitUntilElectable({ ...work, topology }, replanPromotion(topology, nodeId, method), true))
   )
     topology = await monitor.query(topologyId);
   const task = { monitor, topology, operation };
@@ -94,7 +89,7 @@ export async function runPromotion(
       .map((node) => (isKilledUnreconfigured && monitor.store.findNode(node.id)?.node) || node)
       .filter(({ id, container }) => replacedIds.includes(id) && container?.state === 'exited');
     if (!isForStart) for (const node of stopped) await recordConsent(task, node);
-    await releaseHolds({ monitor, operation }, topologyId, { replaced: replacedIds });
+    await releaseHolds(work, topologyId, { replaced: replacedIds });
     return outcome;
   } finally {
     await monitor.queryNodes(topologyId);

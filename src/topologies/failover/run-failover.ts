@@ -50,7 +50,7 @@ export async function runFailover(
   // A replica refuses REPLICAOF while it loads, and would go on following the old master.
   const shard = shardFor(initialTopology, nodeId);
   const loadingReplicas = shard?.master ? shard.replicas.filter(isLoadingData) : [];
-  const topology = await waitForLoading(monitor, initialTopology, loadingReplicas, operation);
+  const topology = await waitForLoading({ monitor, topology: initialTopology, operation }, loadingReplicas);
   const plan = planFailover(topology, nodeId);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));

@@ -18,7 +18,7 @@ import { errorMessage, warnOnError } from '../../core/model/failure';
 import { HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { EngineAccess, NodeControl } from '../../core/monitor/roles';
 import { readHoldSetting } from '../nodes/node-state';
 import { isServerRequestError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
@@ -100,7 +100,10 @@ async function applyHold(
  * replicas can only be held once they run.
  * @throws Failure
  */
-export async function holdAtStart({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
+export async function holdAtStart(
+  { monitor, topology }: Task<EngineAccess>,
+  node: NodeSnapshot,
+): Promise<void> {
   if (topology.origin !== 'created' || observedRole(node)) return;
   const engine = await monitor.connect();
   const { id } = requireContainer(node);

@@ -24,6 +24,7 @@ import {
   sentinelViewsOf,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { cancelableDelay } from '../../core/wait';
 import { REWRITE_COMMAND } from '../nodes/commands';
 import { hasReachedPosition, readHoldSetting } from '../nodes/node-state';
@@ -199,7 +200,7 @@ const HELD_RECONNECT_TIMEOUT_MS = Number(HOLD_VALUES['down-after-milliseconds'])
 
 /** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */
 export async function waitForSentinelReconnection(
-  { monitor, operation: { step, signal } }: Work,
+  { monitor, operation: { step, signal } }: Work<ServerAccess>,
   sentinel: NodeSnapshot,
   masterName: string,
 ): Promise<void> {

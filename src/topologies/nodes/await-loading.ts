@@ -1,11 +1,11 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import { loadingMasters, type TopologyAction } from '../../core/model/conditions';
 import { joinNames } from '../../core/model/node-names';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
+import type { Task } from './task';
 import { NotYet, waitUntil } from './wait';
 import { waitForSlowNodes } from './wait-for-slow-nodes';
 
@@ -47,10 +47,8 @@ const hasLostMaster = (topology: TopologySnapshot): boolean =>
  * @throws Failure, Cancelled
  */
 export async function waitForLoading(
-  monitor: TopologyReader,
-  topology: TopologySnapshot,
+  { monitor, topology, operation: { signal, step } }: Task<TopologyReader>,
   loadingNodes: readonly NodeSnapshot[],
-  { signal, step }: OperationContext,
 ): Promise<TopologySnapshot> {
   if (loadingNodes.length === 0) return topology;
   const what = text('Waiting for {0} to finish loading', joinNames(loadingNodes));

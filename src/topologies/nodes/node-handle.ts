@@ -147,7 +147,9 @@ export interface FailoverNode extends NodeHandle {
 }
 
 /** Returns a function that resolves the node references of a plan. @throws Failure when a node no longer exists */
-export async function connectFailoverNodes(task: Task): Promise<(ref: NodeRef) => FailoverNode> {
+export async function connectFailoverNodes(
+  task: Task<ServerAccess>,
+): Promise<(ref: NodeRef) => FailoverNode> {
   const { monitor, topology, operation } = task;
   const nodes = await nodeHandles(monitor, topology);
   const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));

@@ -26,7 +26,7 @@ import { clientAddressOf, parseClientList } from '../../core/model/parse/client-
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole, replicationOf, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { EngineAccess, NodeControl } from '../../core/monitor/roles';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { failWith, isServerRequestError, wrapServerError } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';
@@ -36,9 +36,8 @@ import { assertCanSetRoutes, removeRouteHelpers, setRoutes } from './routes';
 
 /** Checks the conditions that a plan cannot know. Changes nothing. @throws Failure, Cancelled */
 export async function checkPartition(
-  monitor: NodeControl,
+  { monitor, operation: { signal } }: Work<EngineAccess>,
   { nodes, bindTo }: PartitionPlan,
-  { signal }: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   if (await isBuiltInEngine(engine))
@@ -52,11 +51,12 @@ export async function checkPartition(
 }
 
 /** Cuts nodes off from the others. @throws Failure, Cancelled; the nodes are then connected, or the record remains */
-export async function cutOffNodes({ monitor, operation }: Work, plan: PartitionPlan): Promise<void> {
+export async function cutOffNodes(work: Work, plan: PartitionPlan): Promise<void> {
+  const { monitor, operation } = work;
   const { topology, nodes, others, bindTo } = plan;
   const engine = await monitor.connect();
   const what = text('{0} could not be cut off', joinNames(nodes));
-  await checkPartition(monitor, plan, operation);
+  await checkPartition(work, plan);
   const bind =
     bindTo === undefined
       ? undefined

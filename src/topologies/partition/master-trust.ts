@@ -7,6 +7,7 @@ import { parseClusterNodes, respondingPeerIds } from '../../core/model/parse/clu
 import { flatReplyToMap, parseSentinelView } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { isNodeAt, observedRole, sentinelViewsOf } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { isServerRequestError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
@@ -18,7 +19,7 @@ import { settleAll } from '../nodes/wait';
  * @returns 0 if not; otherwise the time from which the pause could make a sentinel consider the master down again
  */
 export async function readTrustDeadline(
-  { monitor, topology }: Task,
+  { monitor, topology }: Task<ServerAccess>,
   master: NodeSnapshot,
   masterConnection: NodeConnection,
   reconnectedAt: number,

@@ -69,7 +69,7 @@ export function proposePartition(
         ? text('Remove the routes from {0} to {1}', names, joinNames(plan.others))
         : text('Make {0} stop listening on 127.0.0.1, where the other nodes reach it', names),
     ],
-    check: (operation) => checkPartition(app.monitor, plan, operation),
+    check: (operation) => checkPartition({ monitor: app.monitor, operation }, plan),
     run: (operation) =>
       runOperation(app, topology, options, operation, async (innerOperation) => {
         const currentTopology = await app.monitor.query(topology.id, { retry: true });
@@ -148,8 +148,10 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
     check: async (operation) => refuseLossOnUnresponsiveNodes(plan, operation),
     run: (operation) =>
       runOperation(app, topology, options, operation, async (innerOperation) => {
-        const result = await runHeal(app.monitor, topology.id, innerOperation, (losses) =>
-          storeLosses(app, topology.id, losses),
+        const result = await runHeal(
+          { monitor: app.monitor, operation: innerOperation },
+          topology.id,
+          (losses) => storeLosses(app, topology.id, losses),
         );
         const entries = await app.activity.findLosses(topology.id);
         const losses = entries.filter(({ loss, at }) => loss === 'new' && at >= partition.since);

@@ -36,7 +36,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { poll } from '../../core/wait';
 import { DROP_CLIENTS_COMMAND, REWRITE_COMMAND } from '../nodes/commands';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { waitWithProgress } from '../nodes/wait';
 import { forgetPartition, removeCut } from './cut';
 import { lossesOfDemotedMasters } from './demoted-masters';
@@ -90,11 +90,11 @@ type LossListener = (losses: readonly DataLoss[]) => Promise<void>;
 
 /** @throws LossRefused, Failure, Cancelled; running it again continues */
 export async function runHeal(
-  monitor: Provisioner,
+  work: Work<Provisioner>,
   topologyId: string,
-  operation: OperationContext,
   onLosses?: LossListener,
 ): Promise<HealResult> {
+  const { monitor, operation } = work;
   const engine = await monitor.connect();
   const listedTopology = await monitor.query(topologyId, { relist: true, retry: true });
   const detected = await findPartition(monitor, listedTopology);
@@ -103,10 +103,10 @@ export async function runHeal(
   await operation.proveLock?.();
   if (!detected.isRecorded) await writePartitionRecord(engine, listedTopology, record);
   // If that fails, the start at the end says why, once the other nodes are healed.
-  await recreateRemovedNodes({ monitor, topology: listedTopology, operation }).catch(
+  await recreateRemovedNodes({ ...work, topology: listedTopology }).catch(
     warnOnError(monitor.log, `creating the removed nodes of ${listedTopology.name}`, isFailure),
   );
-  const topology = await waitForRestarts({ monitor, operation }, topologyId);
+  const topology = await waitForRestarts(work, topologyId);
   refuseLossOnUnresponsiveNodes(planHeal(topology), operation);
   const task = { monitor, topology, operation };
   using paused = new PausedMasters(task, await findStillPausedNodes(engine, record));

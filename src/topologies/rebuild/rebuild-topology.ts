@@ -136,7 +136,11 @@ function assertNameUnused({ store }: TopologyReader, { id, name }: TopologySnaps
  * The missing nodes: data nodes by port, then sentinels.
  * @param helperIds receives the containers to remove afterwards
  */
-async function readOrphanedNodes(engine: Engine, task: Task, helperIds: string[]): Promise<OrphanedNode[]> {
+async function readOrphanedNodes(
+  engine: Engine,
+  task: Task<TopologyReader>,
+  helperIds: string[],
+): Promise<OrphanedNode[]> {
   const { topology, operation } = task;
   const volumeRows = await listTopologyVolumes(engine, operation.signal);
   const volumes = (topology.missing?.nodes ?? []).flatMap(({ remains }) =>

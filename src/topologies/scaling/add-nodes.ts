@@ -6,7 +6,7 @@ import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/vol
 import { takeWorkLease } from '../../core/locks/work-lease';
 import { startupLines } from '../../core/model/config/server-settings';
 import { Failure, nothingChangedFailure, throwIfCancelled } from '../../core/model/failure';
-import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -23,7 +23,7 @@ import { releaseHolds } from '../holds/release-holds';
 import { nodeHandles } from '../nodes/node-handle';
 import { wrapServerError } from '../nodes/server-errors';
 import { readSettings } from '../nodes/server-settings';
-import type { Task } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { imageIdOf, runningImage } from '../servers/running-image';
 import { loadIssuer } from '../tls/topology-certificates';
@@ -46,14 +46,14 @@ interface AdditionOptions {
  * @throws Failure with the step, the node and the cause; Cancelled
  */
 export async function addNodes(
-  monitor: Provisioner,
+  work: Work<Provisioner>,
   plan: AdditionPlan,
-  operation: OperationContext,
   { slotsFollow = false }: AdditionOptions = {},
 ): Promise<Text[]> {
+  const { monitor, operation } = work;
   const engine = await monitor.connect();
   // New nodes copy the settings of their peers, which an interrupted restart may have left changed.
-  await releaseHolds({ monitor, operation }, plan.topologyId);
+  await releaseHolds(work, plan.topologyId);
   const topology = await monitor.query(plan.topologyId);
   const obstacle = additionObstacle(topology, plan.request);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));
@@ -94,7 +94,7 @@ export async function addNodes(
       operation,
     );
     await operation.proveLock?.();
-    remarks = await joinNodes({ monitor, topology, operation }, newNodes, plan.spec, {
+    remarks = await joinNodes({ ...work, topology }, newNodes, plan.spec, {
       of: masterId,
       slotsFollow,
     });
@@ -141,11 +141,8 @@ async function imageOfPeer(
  * @param nodeId one of the added nodes
  * @throws Failure, Cancelled
  */
-export async function finishAddition(
-  monitor: Provisioner,
-  nodeId: string,
-  operation: OperationContext,
-): Promise<Text[]> {
+export async function finishAddition(work: Work<Provisioner>, nodeId: string): Promise<Text[]> {
+  const { monitor, operation } = work;
   const engine = await monitor.connect();
   await monitor.relist();
   const joining = monitor.store.findJoining(nodeId);
@@ -183,7 +180,7 @@ export async function finishAddition(
       );
     }
     await operation.proveLock?.();
-    remarks = await joinNodes({ monitor, topology, operation }, newNodes, spec);
+    remarks = await joinNodes({ ...work, topology }, newNodes, spec);
     joinedContainerIds = newNodes.map((m) => m.containerId);
   } catch (error) {
     throw wrapServerError(text('The new nodes could not join {0}', topology.name), error);

@@ -1,11 +1,9 @@
 import { errorMessage, Failure } from '../../core/model/failure';
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
-import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo, parseReplicationFacts } from '../../core/model/parse/info';
-import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
+import type { SentinelView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { introduceSentinels, readRemonitorCommands } from '../create/configure-sentinels';
 import {
@@ -16,6 +14,7 @@ import {
   singleMaster,
 } from '../nodes/node-handle';
 import { readSavedMonitorOptions } from '../nodes/server-settings';
+import type { Task } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { countConnectedReplicas } from './join-nodes';
 import { isListedAt } from './plan-removal';
@@ -88,11 +87,9 @@ const REPLICA_DISCONNECT_TIMEOUT_MS = 20_000;
  * @throws Failure with the sentinel and what it does not know; Cancelled between two sentinels; NoRoute, NoReply
  */
 export async function forgetInSentinels(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task,
   nodes: readonly NodeHandle[],
   removed: readonly RemovedNode[],
-  operation: OperationContext,
 ): Promise<void> {
   const sentinels = nodes.filter((m) => m.role === 'sentinel');
   if (sentinels.length === 0) return;

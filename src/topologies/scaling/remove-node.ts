@@ -23,7 +23,7 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/mod
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer, runIdOf, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { isLoading } from '../../core/redis/reply';
 import { LABEL } from '../../core/stored/labels';
 import { waitForLinkUp } from '../create/configure-replication';
@@ -61,12 +61,11 @@ import { planNodeRemoval, type RemovalPlan, type RemovalStrategy } from './plan-
  * @throws LossRefused; Failure naming the node that did not respond as expected; Cancelled
  */
 export async function removeNode(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   migrations: MigrationRegistry,
   topologyId: string,
   nodeId: string,
   strategy: RemovalStrategy,
-  operation: OperationContext,
   options: MoveOptions = {},
 ): Promise<Text[]> {
   const steps = new RemovalSteps(monitor, topologyId, operation);
@@ -207,7 +206,7 @@ class RemovalSteps {
     let remarks: readonly Text[] = [];
     if (plan.moves.length > 0) {
       const moveResult = await withoutReplicaMigration(monitor, [...plan.leavers, ...plan.repointed], () =>
-        moveSlots(monitor, migrations, topology.id, plan.moves, options, operation),
+        moveSlots({ monitor, operation }, migrations, topology.id, plan.moves, options),
       );
       if (moveResult.outcome === 'cancelled') throw new Cancelled();
       remarks = moveResult.remarks;
@@ -412,7 +411,7 @@ export async function forgetAndErase(task: Task, removed: readonly RemovedNode[]
     operation.step(text('The other nodes forget {0}', joinNames(removed)));
     await forgetInCluster(nodes, removed, operation.signal);
   }
-  await forgetInSentinels(monitor, topology, nodes, removed, operation);
+  await forgetInSentinels(task, nodes, removed);
   if (removed.some(({ role }) => role !== 'sentinel')) await assertMastersSurvived(task, removed);
   await operation.proveLock?.();
   // Containers and volumes that are already gone are ignored.
@@ -430,7 +429,10 @@ export async function forgetAndErase(task: Task, removed: readonly RemovedNode[]
 }
 
 /** If a master has died or restarted since the snapshot, a removed node's volume may hold the last copy. @throws Failure */
-async function assertMastersSurvived(task: Task, removed: readonly RemovedNode[]): Promise<void> {
+async function assertMastersSurvived(
+  task: Task<TopologyReader>,
+  removed: readonly RemovedNode[],
+): Promise<void> {
   const { monitor, topology: topologyBefore } = task;
   const runIds = new Set((await monitor.query(topologyBefore.id, { retry: true })).nodes.map(runIdOf));
   const lostMaster = topologyBefore.nodes

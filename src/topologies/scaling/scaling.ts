@@ -38,7 +38,7 @@ export async function growTopology(
     entry: { nodes, stepActions: ['making', 'start'] as const, describeOutcome: describeEnd },
   };
   const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
-    addNodes(app.monitor, plan, innerOperation),
+    addNodes({ monitor: app.monitor, operation: innerOperation }, plan),
   );
   await waitForPortsOrNotify(app, topology.id, operation);
   return describeEnd(remarks).what;
@@ -52,7 +52,7 @@ export const resumeAddition = (
   operation: OperationContext,
 ): Promise<Text[]> =>
   runOperation(app, topology, { doing: text('Adding {0}', name) }, operation, (innerOperation) =>
-    finishAddition(app.monitor, id, innerOperation),
+    finishAddition({ monitor: app.monitor, operation: innerOperation }, id),
   );
 
 /** Removes what is left of an interrupted addition. @throws Failure, Cancelled */
@@ -88,7 +88,14 @@ export async function shrinkTopology(
   };
   const moveOptions = { budgetMs: app.blockBudgetMs() };
   const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
-    removeNode(monitor, migrations, topology.id, plan.node.id, plan.way, innerOperation, moveOptions),
+    removeNode(
+      { monitor, operation: innerOperation },
+      migrations,
+      topology.id,
+      plan.node.id,
+      plan.way,
+      moveOptions,
+    ),
   );
   return describeEnd(remarks).what;
 }

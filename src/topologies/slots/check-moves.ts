@@ -33,7 +33,7 @@ export async function checkMoves(task: Task, moves: readonly SlotMove[]): Promis
 
 /** Checks that no function or search index is lost with nodes that have no slots to move. @throws LossRefused, Failure */
 export async function checkNonKeyDataPreserved(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: Task<ServerAccess>,
   removedNodes: readonly { readonly id: string }[],
 ): Promise<void> {
   await preserveNonKeyData(monitor, topology, removedNodes, operation, 'check').catch(

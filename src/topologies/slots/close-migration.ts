@@ -9,6 +9,7 @@ import { type Text, text } from '../../core/model/text';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
+import type { Work } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { prepareMoves } from './check-moves';
@@ -68,7 +69,7 @@ async function closeOpenSlots(
   operation: OperationContext,
   budgetMs = DEFAULT_BLOCK_BUDGET_MS,
 ): Promise<MigrationResult> {
-  const topology = await waitForCurrentRoles(monitor, topologyId, operation);
+  const topology = await waitForCurrentRoles({ monitor, operation }, topologyId);
   const closings = closingsOf(topology);
   const slotCount = closings.length;
   operation.step(text('{0}: {1} open slots in {2}', what, slotCount, topology.name));
@@ -76,7 +77,7 @@ async function closeOpenSlots(
     countKeysOfMoves(movesOfSlots(ofKind(openClosings, 'forward')), ownerLookupViaMonitor(monitor, topology));
   const moves = await countForwardMoves(closings);
   const size = { method: 'keyByKey', slots: slotCount, keys: totalKeysOf(moves) } as const;
-  return runMigration(monitor, migrations, topology, size, budgetMs, operation, async (migration) => {
+  return runMigration({ monitor, topology, operation }, migrations, size, budgetMs, async (migration) => {
     let longestMs = 0;
     const closedSlots = new Set<number>();
     const close = async (openClosings: readonly SlotClosing[], countedMoves: readonly CountedMove[]) => {
@@ -94,9 +95,10 @@ async function closeOpenSlots(
       pollCount < MAX_POLLS && !migration.control.signal.aborted;
       pollCount++
     ) {
-      const currentTopology = await waitForCurrentRoles(monitor, topologyId, migration.operation).catch(
-        ignoreCancelled,
-      );
+      const currentTopology = await waitForCurrentRoles(
+        { monitor, operation: migration.operation },
+        topologyId,
+      ).catch(ignoreCancelled);
       if (!currentTopology) break;
       migration.nodes.update(currentTopology);
       const openClosings = closingsOf(currentTopology);
@@ -125,9 +127,8 @@ const STEP_DOWN_TIMEOUT_MS = 15_000;
 
 /** Queries the topology until no importing master is about to step down. @throws Failure, Cancelled */
 function waitForCurrentRoles(
-  monitor: TopologyReader,
+  { monitor, operation: { signal, step } }: Work<TopologyReader>,
   topologyId: string,
-  { signal, step }: OperationContext,
 ): Promise<TopologySnapshot> {
   let isWaiting = false;
   const check = async () => {

@@ -24,7 +24,7 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { mastersOf, observedRole } from '../../core/model/topology';
-import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/roles';
 import { clusterHoldRecords, type HoldRecords } from '../holds/holds';
 import { failWith, wrapServerError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
@@ -74,12 +74,10 @@ interface MigrationSize {
  * @throws Failure, which says how many slots are still open
  */
 export function runMigration(
-  monitor: NodeControl,
+  { monitor, topology, operation: outerOperation }: Task,
   migrations: MigrationRegistry,
-  topology: TopologySnapshot,
   size: MigrationSize,
   budgetMs: number,
-  outerOperation: OperationContext,
   moveSlots: (migration: MigrationContext) => Promise<number | undefined>,
 ): Promise<MigrationResult> {
   return migrations.run(topology.id, outerOperation, async (control, reportProgress) => {

@@ -40,14 +40,10 @@ export const migrateSlots = (
     slotMoveEffects(moves),
     operation,
     (innerOperation) =>
-      moveSlots(
-        app.monitor,
-        app.migrations,
-        topology.id,
-        moves,
-        { budgetMs: app.blockBudgetMs(), ...(method && { method }) },
-        innerOperation,
-      ),
+      moveSlots({ monitor: app.monitor, operation: innerOperation }, app.migrations, topology.id, moves, {
+        budgetMs: app.blockBudgetMs(),
+        ...(method && { method }),
+      }),
   );
 
 const createCloseUseCase =

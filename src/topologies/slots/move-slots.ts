@@ -1,11 +1,10 @@
 import type { MigrationRegistry } from '../../core/activity/running-migrations';
 import { nothingChangedFailure } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { MigrationMethod, MigrationResult, SlotMove } from '../../core/model/slots/migration-progress';
 import { text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
 import { findSearchProblems } from '../nodes/modules';
+import type { Work } from '../nodes/task';
 import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
 import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
@@ -35,13 +34,13 @@ export interface MoveOptions {
  *   as expected; slots left open can be finished or undone
  */
 export async function moveSlots(
-  monitor: NodeControl,
+  work: Work,
   migrations: MigrationRegistry,
   topologyId: string,
   moves: readonly SlotMove[],
   options: MoveOptions,
-  operation: OperationContext,
 ): Promise<MigrationResult> {
+  const { monitor, operation } = work;
   const topology = await waitForSlowNodes(monitor, topologyId, operation.signal);
   const problem = movesProblem(topology, moves);
   if (problem) throw nothingChangedFailure(text('Slots of {0} cannot be moved: {1}', topology.name, problem));
@@ -65,7 +64,7 @@ export async function moveSlots(
     migration.counter.method = 'keyByKey';
     return moveKeyByKey(migration, remainingMoves, 'new');
   };
-  const result = await runMigration(monitor, migrations, topology, size, budgetMs, operation, move);
+  const result = await runMigration({ ...work, topology }, migrations, size, budgetMs, move);
   const searchProblems = await findSearchProblems(monitor, monitor.store.get(topologyId) ?? topology);
   return { ...result, moves: getCompletedMoves(), remarks: [...result.remarks, ...searchProblems] };
 }

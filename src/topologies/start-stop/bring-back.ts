@@ -1,7 +1,7 @@
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { warnOnError } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/roles';
 import { topologiesWithNodes } from '../newest-copy/find-shards';
 import type { Remark } from '../nodes/remark';
 import type { Work } from '../nodes/task';
@@ -20,14 +20,13 @@ type StartContainers = (nodeIds: readonly string[], operation: OperationContext)
  * @throws LossRefused, Failure, Cancelled
  */
 export function bringNodesBack(
-  monitor: NodeControl,
+  work: Work,
   nodeIds: readonly string[],
-  operation: OperationContext,
   start: StartContainers,
   options: StartNodesOptions = {},
 ): Promise<Remark[]> {
-  return runLockedIfNeeded({ monitor, operation }, (context) =>
-    prepareReturn({ monitor, operation: context }, nodeIds, start, options),
+  return runLockedIfNeeded(work, (operation) =>
+    prepareReturn({ ...work, operation }, nodeIds, start, options),
   );
 }
 
@@ -65,7 +64,7 @@ async function someInOrder<T>(items: readonly T[], test: (item: T) => Promise<bo
  * @throws LossRefused, Failure, Cancelled
  */
 async function runStarters(
-  { monitor, operation }: Work,
+  { monitor, operation }: Work<TopologyReader>,
   starters: readonly TopologyStarter[],
   nodeIds: readonly string[],
   start: StartContainers,

@@ -4,6 +4,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { type DataVerdict, infoHasReached, judgeRestart, positionFromInfo } from '../nodes/master-data';
 import { readInfo } from '../nodes/node-state';
 import { isServerRequestError } from '../nodes/server-errors';
@@ -32,7 +33,7 @@ export class DataNotLoaded extends Failure {}
  * @throws DataNotLoaded, Failure, Cancelled
  */
 export async function verifyDataAfterRestart(
-  task: Task,
+  task: Task<ServerAccess>,
   node: NodeSnapshot,
   stateAtStop: MasterStateAtStop,
 ): Promise<Text | undefined> {
@@ -70,7 +71,7 @@ export async function verifyDataAfterRestart(
 }
 
 function readInfoOnceLoaded(
-  { monitor, operation: { signal, step } }: Task,
+  { monitor, operation: { signal, step } }: Task<ServerAccess>,
   node: NodeSnapshot,
 ): Promise<Info> {
   const check = async (): Promise<Info | NotYet> => {

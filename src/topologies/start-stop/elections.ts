@@ -8,6 +8,7 @@ import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findNodeAt, masterChosenBySentinels, masterOf, votingMasters } from '../../core/model/topology';
+import type { TopologyReader } from '../../core/monitor/roles';
 import { waitWhile } from '../../core/wait';
 import { isBeforePromotion } from '../failover/sentinel-reset';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
@@ -52,7 +53,7 @@ const findDisagreeingSentinel = (
  * @throws Failure, Cancelled
  */
 export function waitForSentinelFailover(
-  task: Task,
+  task: Task<TopologyReader>,
   onChosen?: () => Promise<unknown>,
 ): Promise<TopologySnapshot> {
   const { signal, step } = task.operation;
@@ -91,7 +92,10 @@ const ELECTION_TIMEOUT_MS = 4000;
  * master rejects writes for two seconds after its start (cluster.c, CLUSTER_WRITABLE_DELAY), which outlasts an election.
  * @throws Failure, Cancelled
  */
-export async function waitForClusterElection(task: Task, nodeIds: readonly string[]): Promise<void> {
+export async function waitForClusterElection(
+  task: Task<TopologyReader>,
+  nodeIds: readonly string[],
+): Promise<void> {
   const { monitor, topology, operation } = task;
   const isElecting = (currentTopology: TopologySnapshot): boolean =>
     currentTopology.nodes.some(

@@ -38,7 +38,7 @@ import { readFinalPosition, recordStop } from '../newest-copy/record-stop';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { failureDetectionMs } from '../nodes/succession';
-import type { Task } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';
@@ -77,9 +77,8 @@ function describeCompleted(
 
 /** Applies `action` to the containers of several nodes, once per container. Nodes that no longer exist are skipped. */
 async function forEachContainer(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   nodeIds: readonly string[],
-  operation: OperationContext,
   describeStep: (name: string) => Text,
   action: ContainerAction,
   concurrency = MAX_CONCURRENT_ACTIONS,
@@ -126,9 +125,8 @@ export async function startNodes(
   const start = async (ids: readonly string[], innerOperation: OperationContext): Promise<void> => {
     await discardSyncSnapshots(monitor, ids);
     await forEachContainer(
-      monitor,
+      { monitor, operation: innerOperation },
       ids,
-      innerOperation,
       (name) => text('Starting {0}', name),
       startServerContainer,
     );
@@ -138,7 +136,7 @@ export async function startNodes(
     ...rebuildMessages,
     ...describeCompleted(monitor, startedIds, (names) => text('Already started: {0}.', names)),
   ];
-  const remarks = await bringNodesBack(monitor, stoppedIds, operation, start, options).catch(
+  const remarks = await bringNodesBack({ monitor, operation }, stoppedIds, start, options).catch(
     rethrowWithChanges(completedChanges),
   );
   const discovered = topologiesWithNodes(monitor, stoppedIds).filter(({ origin }) => origin === 'discovered');
@@ -293,7 +291,7 @@ export async function stopNodes(
         stoppedIds.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
       };
       const ids = idsOf(nodes.filter((node) => batch.includes(requireContainer(node).id)));
-      await forEachContainer(monitor, ids, operation, describeStep, stop, MAX_CONCURRENT_STOPS);
+      await forEachContainer(work, ids, describeStep, stop, MAX_CONCURRENT_STOPS);
     }
   } catch (error) {
     // The sentinels may still be waiting for a master that was stopped before the failure.
@@ -355,6 +353,7 @@ export async function restartNodes(
   operation: OperationContext,
   { mayLoseData = [], isFault }: StopNodesOptions & Pick<StartNodesOptions, 'isFault'> = {},
 ): Promise<readonly Remark[]> {
+  const work = { monitor, operation };
   const engine = await monitor.connect();
   for (const { container } of existingNodesOf(monitor, nodeIds).filter(hasContainer))
     assertNotAutoRemoved(await inspectContainer(engine, container.id, operation.signal));
@@ -363,11 +362,11 @@ export async function restartNodes(
   const remarks: Remark[] = [];
   const describeStep = (name: string) => text('Restarting {0}, which may save its data first', name);
   // A drill measures how the servers recover.
-  const waits = await createReplicaWaits({ monitor, operation }, isFault ? [] : nodeIds);
+  const waits = await createReplicaWaits(work, isFault ? [] : nodeIds);
   const restart = async (id: string): Promise<void> => {
     await waits.beforeRestart(id);
-    await using blocks = new WriteBlocks({ monitor, operation });
-    remarks.push(...(await prepareRestart({ monitor, operation }, id, mayLoseData.includes(id), blocks)));
+    await using blocks = new WriteBlocks(work);
+    remarks.push(...(await prepareRestart(work, id, mayLoseData.includes(id), blocks)));
     // A stopped node is only started, which can still be refused.
     const comesBack = existingNodesOf(monitor, [id]).some(hasProcess);
     const start = async (): Promise<void> => {
@@ -391,9 +390,9 @@ export async function restartNodes(
       mayLoseData,
       isFault,
     };
-    await forEachContainer(monitor, [id], operation, describeStep, async (_, containerId) => {
+    await forEachContainer(work, [id], describeStep, async (_, containerId) => {
       const servers = await queryNodesInContainers(monitor, [containerId]);
-      await stopNodeContainer({ monitor, operation }, containerId, servers, policy, remarks, start);
+      await stopNodeContainer(work, containerId, servers, policy, remarks, start);
     });
   };
   const restartedIds: string[] = [];
@@ -435,7 +434,7 @@ export async function pauseNodes(
       ? freezeNode(monitor, server, signal)
       : pauseContainer(engine, id, signal);
   };
-  return forEachContainer(monitor, nodeIds, operation, (name) => text('Pausing {0}', name), pause);
+  return forEachContainer({ monitor, operation }, nodeIds, (name) => text('Pausing {0}', name), pause);
 }
 
 const findNodeInContainer = (
@@ -457,12 +456,17 @@ export function unpauseNodes(
     return (server && !hasProcess(server.node) ? startServerContainer : unpauseContainer)(engine, id, signal);
   };
   const unpause = async (ids: readonly string[], innerOperation: OperationContext): Promise<void> => {
-    await forEachContainer(monitor, ids, innerOperation, (name) => text('Unpausing {0}', name), wake);
+    await forEachContainer(
+      { monitor, operation: innerOperation },
+      ids,
+      (name) => text('Unpausing {0}', name),
+      wake,
+    );
     unpausedIds.push(...ids);
   };
   const completedChanges = () =>
     describeCompleted(monitor, unpausedIds, (names) => text('Already unpaused: {0}.', names));
-  return bringNodesBack(monitor, nodeIds, operation, unpause).catch(rethrowWithChanges(completedChanges));
+  return bringNodesBack({ monitor, operation }, nodeIds, unpause).catch(rethrowWithChanges(completedChanges));
 }
 
 /**
@@ -476,7 +480,7 @@ export function reconnectNode(
   operation: OperationContext,
   connect: () => Promise<unknown>,
 ): Promise<readonly Remark[]> {
-  return bringNodesBack(monitor, [node.id], operation, async () => {
+  return bringNodesBack({ monitor, operation }, [node.id], async () => {
     await endIsolation(await monitor.connect(), [requireContainer(node).id]);
     await connect();
     await monitor.relist();
@@ -495,5 +499,5 @@ export function killNodes(
     await killContainer(engine, id, 'SIGKILL', signal);
     if (position) await recordStop(monitor, position);
   };
-  return forEachContainer(monitor, nodeIds, operation, (name) => text('Killing {0}', name), kill);
+  return forEachContainer({ monitor, operation }, nodeIds, (name) => text('Killing {0}', name), kill);
 }

@@ -75,7 +75,7 @@ export async function promoteBeforeStart(
     everyMs: 200,
   });
   if (!('method' in masterOrPromotion)) return masterOrPromotion;
-  await runPromotion(monitor, topology.id, id, masterOrPromotion.method, operation, {
+  await runPromotion(task, topology.id, id, masterOrPromotion.method, {
     isForStart: true,
     isCompared: true,
   });

@@ -19,6 +19,7 @@ import {
   promotedReplicaIn,
   sentinelViewsOf,
 } from '../../core/model/topology';
+import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import { waitWhile } from '../../core/wait';
 import {
   isBeforePromotion,
@@ -46,7 +47,10 @@ function isFailoverStalled(view: SentinelView, currentTopology: TopologySnapshot
  * @returns a remark for each failover
  * @throws Failure
  */
-export async function cancelStalledPromotions(task: Task, returningNode?: NodeSnapshot): Promise<Remark[]> {
+export async function cancelStalledPromotions(
+  task: Task<ServerAccess>,
+  returningNode?: NodeSnapshot,
+): Promise<Remark[]> {
   const { monitor, topology: currentTopology, operation } = task;
   const master = masterChosenBySentinels(currentTopology);
   const remarks: Remark[] = [];
@@ -94,7 +98,10 @@ const ELECTION_TIMEOUT_MS = 12_000;
  * and after a reset the sentinel would know no other until that master is back.
  * @throws LossRefused, Failure, Cancelled
  */
-export async function refuseIfChosenForPromotion(task: Task, replica: NodeSnapshot): Promise<void> {
+export async function refuseIfChosenForPromotion(
+  task: Task<TopologyReader>,
+  replica: NodeSnapshot,
+): Promise<void> {
   const { monitor, topology, operation } = task;
   let currentTopology = topology;
   const isChoosing = async (): Promise<boolean> => {

@@ -22,6 +22,7 @@ import {
   requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/lookup-stalls';
 import { isBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
 import type { Remark } from '../nodes/remark';
@@ -143,7 +144,7 @@ function waitForSuspendedFailover(
 
 /** @throws Failure, and connection errors */
 async function cancelFailover(
-  work: Work,
+  work: Work<ServerAccess>,
   sentinel: NodeSnapshot,
   { masterName }: SentinelView,
 ): Promise<Text> {

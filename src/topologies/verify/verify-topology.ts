@@ -3,13 +3,13 @@ import { errorMessage, requireExisting } from '../../core/model/failure';
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import { isRunningAndConnected } from '../../core/model/node-presence';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { findSearchProblems } from '../nodes/modules';
 import { isDataHandle, type NodeHandle, nodeHandles } from '../nodes/node-handle';
+import type { Work } from '../nodes/task';
 import {
   checkEachNode,
   checkUntilPassed,
@@ -31,9 +31,8 @@ const CHECK_TIMEOUT_MS = 3000;
  * @throws Failure, Cancelled
  */
 export async function verifyTopology(
-  monitor: ServerAccess,
+  { monitor, operation }: Work<ServerAccess>,
   topologyId: string,
-  operation: OperationContext,
   allowWrites = true,
 ): Promise<ReadinessCheck[]> {
   await monitor.relist();

@@ -175,7 +175,7 @@ export const deleteBackupsCommand: CommandHandler = async (baseContext, args) =>
       : await pickBackupsToDelete(engine.name, backupList);
   if (backupsToDelete.length === 0) throw new Cancelled();
   await confirmDeletion(backupsToDelete.map(({ name }) => name));
-  await withViewProgress(log, (operation) => deleteBackups(monitor, backupsToDelete, operation));
+  await withViewProgress(log, (operation) => deleteBackups({ monitor, operation }, backupsToDelete));
 };
 
 /** @throws Cancelled */
@@ -228,7 +228,7 @@ async function pickBackup(monitor: EngineMonitor, title: string, backupId?: stri
     const { item, remove } = await showBackupPicker(backups, title);
     if (!remove) return item;
     await confirmDeletion([item.name]);
-    await withViewProgress(monitor.log, (operation) => deleteBackups(monitor, [item], operation));
+    await withViewProgress(monitor.log, (operation) => deleteBackups({ monitor, operation }, [item]));
   }
 }
 
@@ -371,7 +371,7 @@ export const exportBackupCommand: CommandHandler = async (baseContext, args) => 
   const backup = await pickBackup(monitor, t('Export a backup'), id);
   const folder = requireLocalPath(await findUnusedFolder(await chooseFolder(exportFolderName(backup))));
   const { what } = await withNotificationProgress(log, t('Exporting "{0}"', backup.name), true, (operation) =>
-    exportBackup(monitor, backup, folder, operation),
+    exportBackup({ monitor, operation }, backup, folder),
   );
   void window.showInformationMessage(localize(what));
 };

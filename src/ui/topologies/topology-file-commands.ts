@@ -312,7 +312,7 @@ export const saveAsFile: CommandHandler = async (baseContext, args) => {
       remedies: ['retry'],
     });
   const exported = await withViewProgress(context.log, (operation) =>
-    specWithRunningSettings(monitor, topology, operation),
+    specWithRunningSettings({ monitor, topology, operation }),
   );
   for (const remark of exported.remarks) context.notify(remark, { severity: 'warning' });
   const spec = withAllowedSizes(exported.spec);

@@ -77,7 +77,7 @@ export async function withCluster(
       async move(move, method) {
         // What the measurement before it left in the servers' rates would count as somebody else's.
         await sleep(RATES_MS);
-        return moveSlots(monitor, new MigrationRegistry(), id, [move], { method }, work);
+        return moveSlots({ monitor, operation: work }, new MigrationRegistry(), id, [move], { method });
       },
     });
   } finally {

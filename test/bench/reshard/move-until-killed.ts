@@ -18,7 +18,9 @@ async function main(): Promise<void> {
   // Not at the first step: on a busy machine, the preparations take so long that most kills would hit them.
   migrations.onChange(() => migrations.progressOf(id)?.slotsDone && process.stdout.write('moving\n'));
   const work = { signal: new AbortController().signal, step() {} };
-  await moveSlots(monitor, migrations, id, JSON.parse(moves) as SlotMove[], { method: 'keyByKey' }, work);
+  await moveSlots({ monitor, operation: work }, migrations, id, JSON.parse(moves) as SlotMove[], {
+    method: 'keyByKey',
+  });
   monitor.dispose();
 }
 

@@ -21,8 +21,8 @@ beforeAll(async () => {
   const source = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 0 }));
   await writeData(dataPorts(source), (features) => dataSet(1, { ...features, databases: false }));
   wanted = await readData(dataPorts(source));
-  const backup = await createBackup(fixture.monitor, source.id, source.name, work());
-  await exportBackup(fixture.monitor, backup, join(project.path, 'data'), work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, source.id, source.name);
+  await exportBackup({ monitor: fixture.monitor, operation: work() }, backup, join(project.path, 'data'));
   await deleteBackup(await fixture.engine(), backup.id);
   writeFileSync(join(project.path, 'cut.rdb'), readFileSync(dump).subarray(0, 2000));
 });

@@ -113,7 +113,7 @@ async function remove(id: string): Promise<void> {
   try {
     const { saved } = await listBackups(await fixture.engine());
     const ours = saved.filter(({ topology }) => topology.id === id);
-    await deleteBackups(fixture.monitor, ours, work());
+    await deleteBackups({ monitor: fixture.monitor, operation: work() }, ours);
   } finally {
     await fixture.dispose();
   }

@@ -30,5 +30,7 @@ test('a rolling restart goes on waiting for a replica when the time of day jumps
 
 test('a replica that has loaded its data gets its time to connect when the time of day jumps', async () => {
   const operation = { signal: NEVER_ABORTED, step() {} };
-  expect(await waitForLoading(monitorWithJumps(), linking, linking.nodes, operation)).toBe(linked);
+  expect(
+    await waitForLoading({ monitor: monitorWithJumps(), topology: linking, operation }, linking.nodes),
+  ).toBe(linked);
 });

@@ -5,13 +5,12 @@ import { holdsIn } from '../../../core/model/copies/take-down-record';
 import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
 import { withUntestedVersionAdvice } from '../../../core/model/images/untested-version';
-import { NEVER_ABORTED, type OperationContext } from '../../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import { refuseLoss } from '../../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, requireContainer, topologyStructure, usesTls } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { NodeControl } from '../../../core/monitor/roles';
 import { readLoadedModules } from '../../backup/restore/modules';
 import {
   readDumpFileLocation,
@@ -26,6 +25,7 @@ import { isFullCache } from '../../nodes/memory-limits';
 import { readInfo } from '../../nodes/node-state';
 import { readMemory } from '../../nodes/read-memory';
 import { wrapServerError } from '../../nodes/server-errors';
+import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
 import { assertImageSupportsTls, ensureImage, readServerVersion } from '../../servers/inspect-image';
 import type { SettingValues } from '../../servers/node-change';
@@ -72,10 +72,9 @@ import {
  * @throws Failure if the change is impossible; LossRefused, Cancelled
  */
 export async function checkRestart(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   topologyId: string,
   change: RestartChange,
-  operation: OperationContext,
 ): Promise<RestartCheck> {
   const engine = await monitor.connect();
   const queried = await monitor.query(topologyId, { relist: true });

@@ -31,11 +31,12 @@ interface ReplacedNode extends NodeInTopology {
  * @throws DataNotLoaded, Failure, Cancelled
  */
 export async function replaceNode(
-  { monitor, topology, operation }: Task<Provisioner>,
+  task: Task<Provisioner>,
   node: NodeSnapshot,
   options: ReplacementOptions,
   remarks: Text[],
 ): Promise<string> {
+  const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
   const takeDownRemarks: Remark[] = [];
   let createdReplacement: ContainerReplacement | undefined;
@@ -55,7 +56,7 @@ export async function replaceNode(
   };
   try {
     const policy = { comesBack: true, saves: !options.needsNoSnapshot };
-    await takeDown({ monitor, operation }, [{ node, topology }], policy, steps, takeDownRemarks);
+    await takeDown(task, [{ node, topology }], policy, steps, takeDownRemarks);
     await replacement().commit();
     return replacement().id;
   } finally {

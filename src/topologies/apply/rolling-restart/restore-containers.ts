@@ -11,6 +11,7 @@ import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
+import type { TopologyReader } from '../../../core/monitor/roles';
 import type { Task } from '../../nodes/task';
 import { configFiles, readNodeConfig } from '../../servers/node-config';
 
@@ -26,7 +27,7 @@ export const CONF_AFTER_FILE = '.topology-conf-after';
  */
 export async function resolveInterruptedReplacements(
   engine: Engine,
-  { topology, operation }: Task,
+  { topology, operation }: Task<TopologyReader>,
 ): Promise<void> {
   const containers = (await listTopologyContainers(engine)).map(({ facts }) => facts);
   for (const node of topology.nodes) {

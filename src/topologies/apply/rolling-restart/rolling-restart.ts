@@ -4,7 +4,7 @@ import type { Backup } from '../../../core/model/backup';
 import { assertChecks } from '../../../core/model/checks';
 import { Failure, withAdvice } from '../../../core/model/failure';
 import { monitoredMasterName } from '../../../core/model/health/node-health';
-import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost } from '../../../core/model/operation-context';
 import { LossRefused } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf } from '../../../core/model/topology';
@@ -15,7 +15,7 @@ import { createBackup, deleteBackup } from '../../backup/create-backup';
 import { releaseHolds } from '../../holds/release-holds';
 import { nodeHandles } from '../../nodes/node-handle';
 import { wrapServerError } from '../../nodes/server-errors';
-import type { Task } from '../../nodes/task';
+import type { Task, Work } from '../../nodes/task';
 import type { SettingValues } from '../../servers/node-change';
 import { needsImage, type RestartChange } from '../../servers/node-change';
 import { findNodesLackingChange } from '../../servers/node-config';
@@ -44,21 +44,21 @@ export interface RestartOutcome extends RestartAllResult {
  * @throws Failure, Cancelled
  */
 export async function rollingRestart(
-  monitor: Provisioner,
+  work: Work<Provisioner>,
   topologyId: string,
   change: RestartChange,
-  operation: OperationContext,
   restartCheck?: RestartCheck,
 ): Promise<RestartOutcome> {
+  const { monitor, operation } = work;
   await monitor.connect();
   const initialTopology = await monitor.query(topologyId, { relist: true });
   assertManaged(initialTopology);
   const unfinishedMessage = text('The rolling restart of {0} was not finished', initialTopology.name);
   try {
-    await recoverInterruptedRestart({ monitor, topology: initialTopology, operation });
+    await recoverInterruptedRestart({ ...work, topology: initialTopology });
     const { settings, notes } = restartCheck?.settings
       ? restartCheck
-      : await checkRestart(monitor, topologyId, change, operation);
+      : await checkRestart(work, topologyId, change);
     if (!settings)
       throw new Failure(unfinishedMessage, {
         why: 'a node has stopped, or may not be promoted',
@@ -124,7 +124,7 @@ async function backUpBeforeImageChange({
     const id = labels[LABEL.savedName] === unusedName ? labels[LABEL.saved] : undefined;
     if (id !== undefined) await deleteBackup(engine, id);
   }
-  return createBackup(monitor, topology.id, unusedName, operation);
+  return createBackup({ monitor, operation }, topology.id, unusedName);
 }
 
 async function verifyRestarted(rollout: Rollout, settings: SettingValues): Promise<void> {

@@ -7,6 +7,7 @@ import type { ByteString } from '../../../core/model/slots/key-names';
 import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
+import type { EngineAccess, TopologyReader } from '../../../core/monitor/roles';
 import { type DigestLine, digestLine, NO_KEY_DIGEST } from '../../compare-data/key-digests';
 import {
   checkKeysExist,
@@ -74,7 +75,7 @@ const KEYS_PER_PAGE = 1000;
 
 /** @throws Failure if the topology lacks the database of a key; Cancelled */
 export async function chooseKeys(
-  { operation }: Work,
+  { operation }: Work<TopologyReader>,
   comparison: BackupComparison,
   { missing, pattern, listed = [] }: KeySelection,
 ): Promise<ChosenKeys> {
@@ -158,7 +159,7 @@ async function findDifferingKeys(
 
 /** A sentence for each shard that would have to evict or refuse keys to take the chosen ones. @throws Failure, Cancelled */
 export async function findMemoryProblems(
-  { monitor }: Work,
+  { monitor }: Work<EngineAccess>,
   target: RestoreTarget,
   pages: readonly ChosenPage[],
 ): Promise<Text[]> {

@@ -89,7 +89,7 @@ export function restoreSomeKeys(
       if (pages.some(({ replacements }) => replacements > 0)) {
         const { saved } = await listBackups(await monitor.connect(), operation.signal);
         const name = safetyBackupName(comparison.masters.target.topology.name, monitor.now(), saved);
-        progress.safetyBackup = (await createBackup(monitor, topologyId, name, operation)).name;
+        progress.safetyBackup = (await createBackup(work, topologyId, name)).name;
       }
       const writer = new KeyWriter(work, comparison, pages);
       operation.step(text('Restoring keys: {0} of {1}', '0', formatCount(writer.total)));

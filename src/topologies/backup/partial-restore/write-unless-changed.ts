@@ -2,6 +2,7 @@
 
 import { Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
+import type { ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { ConnectionLost, ServerError } from '../../../core/redis/reply';
 import { compareDigests } from '../../compare-data/compare-keys';
@@ -80,7 +81,7 @@ const keysRejectedFailure = ({ name }: ConnectedServer, why: string): Failure =>
 
 /** @throws Failure, Cancelled, and connection errors */
 export async function writeUnlessChanged(
-  work: Work,
+  work: Work<ServerAccess>,
   comparison: BackupComparison,
   write: GuardedWrite,
 ): Promise<void> {
@@ -116,7 +117,7 @@ export async function writeUnlessChanged(
 
 /** Uses WATCH, for large values and for servers without scripts. It takes several round trips for each key. */
 async function writeWithWatch(
-  { monitor }: Work,
+  { monitor }: Work<ServerAccess>,
   comparison: BackupComparison,
   { source, master, batch, fingerprints, onWritten }: GuardedWrite,
   indexes: readonly number[],

@@ -199,7 +199,7 @@ interface ReloadResult {
  * @throws Failure, Cancelled
  */
 export function reloadSnapshot(
-  { monitor, operation: { signal, proveLock } }: Work,
+  { monitor, operation: { signal, proveLock } }: Work<ServerAccess>,
   master: TargetMaster,
   putFile: () => Promise<void>,
   isExpendable = false,

@@ -267,7 +267,7 @@ test('a window knows the backups of another’s operation by the time that it se
     work(),
     async (own) => {
       await lab.see(id, 'the operation', 20_000, isRunning);
-      await createBackup(otherWindow.monitor, id, topology.name, own);
+      await createBackup({ monitor: otherWindow.monitor, operation: own }, id, topology.name);
       onTestFinished(
         lab.monitor.store.subscribe(() => {
           if (!isRunning()) known.resolve(lab.monitor.store.backups.map(({ name }) => name));

@@ -78,7 +78,7 @@ export async function documents(fixture: Fixture, topology: TopologySnapshot): P
       render(text),
     ),
   );
-  const checks = await verifyTopology(fixture.monitor, topology.id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
   return [
     ...(await Promise.all(nodes)),
     renderMarkdown(verificationDocument(topology.name, checks, fixture.monitor.now()), (text) =>

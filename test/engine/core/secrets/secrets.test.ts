@@ -87,13 +87,18 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
   );
   const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
   await addNodes(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: steps },
     await prepareAddition(fixture.monitor, id, { kind: 'replica', of: now.id }),
-    steps,
   );
   if (shape === 'cluster') {
     const [from, to] = [master(fixture.get(id), 1), master(fixture.get(id), 2)];
-    await moveSlots(fixture.monitor, migrations, id, [moveOf(from, to, firstSlots(from, 20))], {}, steps);
+    await moveSlots(
+      { monitor: fixture.monitor, operation: steps },
+      migrations,
+      id,
+      [moveOf(from, to, firstSlots(from, 20))],
+      {},
+    );
   }
   // Trouble makes servers and us talk: a replica ends, and one forgets how to log in to its master.
   const [one, other] = fixture.get(id).nodes.filter((n) => observedRole(n) === 'replica');

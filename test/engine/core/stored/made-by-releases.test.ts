@@ -49,7 +49,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
     const backups = async (): Promise<Backup[]> =>
       (await listBackups(await fixture.engine())).saved.filter(isOurs);
     onTestFinished(async () => {
-      await deleteBackups(fixture.monitor, await backups(), work());
+      await deleteBackups({ monitor: fixture.monitor, operation: work() }, await backups());
       for (const topology of fixture.monitor.store.topologies.filter(isOurs))
         await tearDownTopology(app, topology, work());
       await app.close();

@@ -107,7 +107,7 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
       (t) => topologyHealth(t).level === 'ok' && t,
     );
     expect(rowIds(topologyRow(ready)).sort()).toEqual([...rows].sort());
-    assertChecks(await verifyTopology(monitor, id, work()));
+    assertChecks(await verifyTopology({ monitor, operation: work() }, id));
     const keys = async () => {
       const masters = fixture.get(id).nodes.filter((n) => observedRole(n) === 'master');
       return (await Promise.all(masters.map((m) => fixture.run(m, 'DBSIZE')))).reduce<number>(
@@ -121,9 +121,8 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
     await runFailover(monitor, id, successor?.id, work());
     const master = fixture.get(id).nodes.find((n) => observedRole(n) === 'master');
     await addNodes(
-      monitor,
+      { monitor, operation: work() },
       await prepareAddition(monitor, id, { kind: 'replica', of: master?.id ?? '' }),
-      work(),
     );
     await monitor.refresh();
     expect(fixture.get(id).nodes).toHaveLength(stopped.nodes.length + 1);

@@ -31,7 +31,7 @@ async function newSpec(shape: Shape, changes: Partial<Spec>): Promise<Spec> {
   const spec = await fixture.spec(shape, 'redis:8.0', changes);
   onTestFinished(async () => {
     await cli('down', spec.name);
-    await deleteBackups(fixture.monitor, await backupsOf(spec.name), work());
+    await deleteBackups({ monitor: fixture.monitor, operation: work() }, await backupsOf(spec.name));
   }, 60_000);
   return spec;
 }

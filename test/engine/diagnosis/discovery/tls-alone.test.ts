@@ -110,7 +110,7 @@ test('master and replica that want certificates are found, verified and handed o
     await monitor.refresh();
     return hand.inShort(hand.of('m')).join() === 'm replica,r master';
   });
-  const checks = await verifyTopology(monitor, topology.id, work());
+  const checks = await verifyTopology({ monitor, operation: work() }, topology.id);
   expect(checks.filter((check) => check.outcome !== 'passed')).toEqual([]);
 });
 

@@ -203,7 +203,7 @@ test('a master and its replica are away', { tags: ['release'], timeout: 120_000 
   const away = found.find((f) => f.rule === 'owner-away');
   expect(away?.remedy).toEqual({ kind: 'action', repair: { kind: 'startNodes', nodes: [at(0).id] } });
   // Verify says who does not run, and goes on with those that do.
-  const checks = await verifyTopology(fixture.monitor, id, work(), false);
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id, false);
   const said = checks.map(
     (c) => `${c.outcome}: ${render(c.what).replace(' (only responding nodes were checked)', ' …')}`,
   );

@@ -43,7 +43,11 @@ test('a cluster that is saved while a client writes has all shards at one moment
   })();
   for (const end = Date.now() + 5000; last < 20 && Date.now() < end;)
     await new Promise((r) => setTimeout(r, 10));
-  const backup = await createBackup(fixture.monitor, topology.id, `${topology.name} at work`, work());
+  const backup = await createBackup(
+    { monitor: fixture.monitor, operation: work() },
+    topology.id,
+    `${topology.name} at work`,
+  );
   writing = false;
   await writer;
 
@@ -65,13 +69,15 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   await fixture.run(at, 'ACL', 'SETUSER', 'default', '-debug');
   const name = `${topology.name} first`;
 
-  await expect(createBackup(fixture.monitor, topology.id, name, cancelledAt('Copying'))).rejects.toThrow(
-    Cancelled,
-  );
+  await expect(
+    createBackup({ monitor: fixture.monitor, operation: cancelledAt('Copying') }, topology.id, name),
+  ).rejects.toThrow(Cancelled);
   expect(await savedVolumes(engine, topology.name)).toEqual([]);
 
-  const backup = await createBackup(fixture.monitor, topology.id, name, work());
-  await expect(createBackup(fixture.monitor, topology.id, name, work())).rejects.toThrow('was not created');
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, topology.id, name);
+  await expect(
+    createBackup({ monitor: fixture.monitor, operation: work() }, topology.id, name),
+  ).rejects.toThrow('was not created');
   // A server that is to keep nothing does not come back with what was saved of it.
   const { stdout } = await execInContainer(engine, requireContainer(at).id, ['ls', '/data']);
   expect(stdout).not.toContain('dump.rdb');
@@ -152,7 +158,8 @@ test('a master accepts writes after its snapshot for a backup has failed, or the
     '-c',
     'rm -f /data/dump.rdb; mkdir /data/dump.rdb',
   ]);
-  const backUp = (operation = work()) => createBackup(fixture.monitor, topology.id, topology.name, operation);
+  const backUp = (operation = work()) =>
+    createBackup({ monitor: fixture.monitor, operation }, topology.id, topology.name);
   await expect(backUp()).rejects.toThrow('refuses writes until it can save its data');
   await expect(put()).rejects.toThrow('MISCONF');
 
@@ -169,7 +176,11 @@ test('a backup can be deleted although a window died when it was about to read i
 }, async () => {
   const engine = await fixture.engine();
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
-  const backup = await createBackup(fixture.monitor, topology.id, `${topology.name} read`, work());
+  const backup = await createBackup(
+    { monitor: fixture.monitor, operation: work() },
+    topology.id,
+    `${topology.name} read`,
+  );
   // Made and not started: the engine removes by itself only what has run.
   await engine.docker.createContainer({
     Image: 'redis:8.0',
@@ -188,12 +199,20 @@ test('what a newer server saved is not put into an older one, which keeps what i
   const older = await fixture.create(await fixture.spec('replication', 'redis:7.0', { replicas: 1 }));
   await send(fixture, newer, [['SET', 'a', '1']]);
   await send(fixture, older, [['SET', 'b', '2']]);
-  const backup = await createBackup(fixture.monitor, newer.id, `${newer.name} newer`, work());
+  const backup = await createBackup(
+    { monitor: fixture.monitor, operation: work() },
+    newer.id,
+    `${newer.name} newer`,
+  );
   await expect(restoreBackup(fixture.monitor, backup, older.id, work())).rejects.toThrow(
     'could not be loaded by the image',
   );
   expect([...(await contents(fixture, older)).keys()]).toContain('b');
-  const upward = await createBackup(fixture.monitor, older.id, `${older.name} older`, work());
+  const upward = await createBackup(
+    { monitor: fixture.monitor, operation: work() },
+    older.id,
+    `${older.name} older`,
+  );
   await restoreBackup(fixture.monitor, upward, newer.id, work());
   expect([...(await contents(fixture, newer)).keys()]).toContain('b');
   expect(totalKeys(upward)).toBeGreaterThan(0);

@@ -28,7 +28,7 @@ let master: NodeSnapshot;
 
 const run = (line: string): Promise<unknown> => fixture.run(master, ...line.split(' '));
 const backUp = (operation = work()): Promise<Backup> =>
-  createBackup(fixture.monitor, topology.id, topology.name, operation);
+  createBackup({ monitor: fixture.monitor, operation }, topology.id, topology.name);
 const restore = async (backup: Backup, operation: OperationContext = work()): Promise<string> =>
   render((await restoreTopology(app, backup, topology, operation)).what);
 const backups = async (): Promise<Backup[]> =>

@@ -84,7 +84,9 @@ test('an import or a seed needs Valkey 9.2, and says so before it changes anythi
   const data = await findImportData([saved(await compress(snapshot, 'lz4'))]);
   const refusal = 'dump.rdb is compressed in a way that only Valkey 9.2 or later can load';
   await expect(importData(fixture.monitor, data, topology.id, work())).rejects.toThrow(refusal);
-  await expect(loadSeed(fixture.monitor, data, topology.id, work())).rejects.toThrow(refusal);
+  await expect(loadSeed({ monitor: fixture.monitor, operation: work() }, data, topology.id)).rejects.toThrow(
+    refusal,
+  );
   expect(await fixture.run(master, 'DBSIZE')).toBe(3);
 
   const check = (product: string, version: string) => () =>

@@ -19,7 +19,11 @@ test('every key is restored into its own database', { tags: ['core'] }, async ()
     );
   const databases = ['0', '1', '15'];
   for (const db of databases) await inDatabase(db, 'MSET', 'shared', db, `only:${db}`, db);
-  const backup = await createBackup(fixture.monitor, topology.id, topology.name, work());
+  const backup = await createBackup(
+    { monitor: fixture.monitor, operation: work() },
+    topology.id,
+    topology.name,
+  );
   for (const db of databases) await inDatabase(db, 'MSET', 'shared', 'changed', 'added', 'later');
 
   await restoreBackup(fixture.monitor, backup, topology.id, work());

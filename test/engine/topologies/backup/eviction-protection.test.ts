@@ -73,7 +73,7 @@ test('a restore protects the keys that were protected, or says that it could not
   const inDatabase = (db: number, call: string) =>
     fixture.run(fixture.master(t.id), 'EVAL', `redis.call('SELECT', ${db}) return redis.call(${call})`, '0');
   for (const db of [0, 3]) await inDatabase(db, `'MSET', 'vip${db}', 1, 'plain', 2`);
-  const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
   simulateBless(true);
   await restoreBackup(fixture.monitor, backup, t.id, work());
   for (const db of [0, 3]) expect(await inDatabase(db, "'SMEMBERS', '{b}blessed'")).toEqual([`vip${db}`]);
@@ -91,12 +91,11 @@ test('a migration by keys protects the keys that were protected, or says that it
   const move = async (...ends: [typeof from, typeof to]): Promise<string[]> => {
     const moves = [moveOf(...ends, [keySlot('b')])];
     const { remarks } = await moveSlots(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       new MigrationRegistry(),
       t.id,
       moves,
       { method: 'keyByKey' },
-      work(),
     );
     return remarks.map((remark) => render(remark));
   };

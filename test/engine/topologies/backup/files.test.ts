@@ -50,9 +50,9 @@ const canceledWhileCopying = (): ReturnType<typeof work> =>
 
 /** Only the files remain, as on the way to another engine. @returns their folder */
 async function exported(t: TopologySnapshot, folder = newFolder(), operation = work()): Promise<string> {
-  const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
   try {
-    await exportBackup(fixture.monitor, backup, folder, operation);
+    await exportBackup({ monitor: fixture.monitor, operation }, backup, folder);
     return folder;
   } finally {
     await deleteBackup(await fixture.engine(), backup.id);

@@ -50,7 +50,7 @@ export class KeyRestoreStage {
   }
 
   backUp(): Promise<Backup> {
-    return createBackup(this.fixture.monitor, this.id, this.topology.name, work());
+    return createBackup({ monitor: this.fixture.monitor, operation: work() }, this.id, this.topology.name);
   }
 
   diff(backup: Backup, limit = 100, operation: OperationContext = work()): Promise<BackupDiff> {

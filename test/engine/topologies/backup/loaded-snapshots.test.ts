@@ -74,7 +74,7 @@ async function prepared(changes: Partial<Spec> = {}, shape: Shape = 'replication
   await send(fixture, t, [...everyKind(10), ...random]);
   await loadFunctions(fixture, t);
   const saved = await contents(fixture, t);
-  const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
   for (const master of mastersOf(t))
     for (const line of ['FLUSHALL', 'FUNCTION FLUSH']) await run(master, line);
   await send(fixture, t, [['SET', 'previous', 'data']]);
@@ -202,7 +202,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
       redis.call('SELECT', 9) redis.call('PSETEX', 'gone', 1, 'v')`;
     cli(fixture.master(from.id), 'DEBUG SET-ACTIVE-EXPIRE 0');
     await fixture.run(fixture.master(from.id), 'EVAL', script, '0');
-    const backup = await createBackup(fixture.monitor, from.id, from.name, work());
+    const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, from.id, from.name);
     const operation = work();
     const { keys, expired } = await restoreBackup(fixture.monitor, backup, to.id, operation, 0);
     expect([pathOf(operation), keys + expired]).toEqual(['snapshots', 6001]);
@@ -246,7 +246,7 @@ describe('large values', { timeout: 240_000 }, () => {
       ['COPY', 'first', 'third', 'DB', '2'],
     ]);
     const digest = cli(master, 'DEBUG DIGEST');
-    const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+    const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
     await run(master, 'FLUSHALL');
     const spy = vi.spyOn(NodeConnection.prototype, 'batchBytes');
     onTestFinished(() => spy.mockRestore());
@@ -310,7 +310,11 @@ describe('the check', { timeout: 240_000 }, () => {
     for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
 
     for (const line of ['HSET fields a 1 b 1', 'HEXPIRE fields 9000 FIELDS 1 a']) await run(master, line);
-    const backup = await createBackup(fixture.monitor, t.id, `${t.name} fields`, work());
+    const backup = await createBackup(
+      { monitor: fixture.monitor, operation: work() },
+      t.id,
+      `${t.name} fields`,
+    );
     const operation = atStep('Checking', () => asNewUser(master, 'HSET fields b 2'));
     const { remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, operation, 0);
     expect(pathOf(operation)).toBe('snapshots, compared by key');

@@ -69,7 +69,7 @@ async function prepared(shape: Shape, image: string, changes: Partial<Spec> = {}
     ['RPUSH', '{b}jobs', 'saved'],
     ...Array.from({ length: 1000 }, (_, i) => ['SET', `{b}${i}`, randomBytes(bytes)]),
   ]);
-  const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
   await send(fixture, t, [
     ['SET', '{b}count', '0'],
     ['DEL', '{b}jobs'],
@@ -244,7 +244,11 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       const source = await prepared('replication', image);
       const folder = mkdtempSync(join(tmpdir(), 'seed-'));
       onTestFinished(() => rmSync(folder, { recursive: true }));
-      const { files } = await exportBackup(fixture.monitor, source.backup, folder, work());
+      const { files } = await exportBackup(
+        { monitor: fixture.monitor, operation: work() },
+        source.backup,
+        folder,
+      );
       const spec = await fixture.spec(shape, image, {
         ...(shape !== 'cluster' && { replicas: 1 }),
         ...changes,

@@ -55,9 +55,11 @@ test('a cluster of docker run: its clients are sent to this machine and back, it
   await setAnnouncedEndpoints(monitor, id, 'containers', work());
   expect(announcedClientLocation(hand.of(`n${first}`))).toBe('containers');
 
-  const backup = await createBackup(monitor, id, `${hand.prefix} by hand`, work());
+  const backup = await createBackup({ monitor, operation: work() }, id, `${hand.prefix} by hand`);
   expect([totalKeys(backup), backup.spec]).toEqual([30, undefined]);
-  await expect(createAndRestore(monitor, backup, 'another', work())).rejects.toThrow('cannot be recreated');
+  await expect(createAndRestore({ monitor, operation: work() }, backup, 'another')).rejects.toThrow(
+    'cannot be recreated',
+  );
   await cli('-c', 'SET', 'key:7', 'changed');
   expect(await restoreBackup(monitor, backup, id, work())).toEqual({ keys: 30, expired: 0 });
   expect(await cli('-c', 'GET', 'key:7')).toBe('7');
@@ -78,9 +80,12 @@ test('a backup does not delete the snapshot that the user has taken of a server 
   await hand.cli('saved', 'CONFIG', 'SET', 'rdb-key-save-delay', '3000000');
   await hand.cli('saved', 'BGSAVE');
   const cancelled = work((step, cancel) => step.startsWith('Taking') && cancel());
-  await expect(createBackup(monitor, id, hand.prefix, cancelled)).rejects.toThrow(Cancelled);
+  await expect(createBackup({ monitor, operation: cancelled }, id, hand.prefix)).rejects.toThrow(Cancelled);
   await hand.cli('saved', 'CONFIG', 'SET', 'rdb-key-save-delay', '0');
   await expect.poll(files, { timeout: 30_000 }).toMatch(/^dump.rdb/m);
-  await deleteBackup(await monitor.connect(), (await createBackup(monitor, id, hand.prefix, work())).id);
+  await deleteBackup(
+    await monitor.connect(),
+    (await createBackup({ monitor, operation: work() }, id, hand.prefix)).id,
+  );
   expect(await files()).toMatch(/^dump.rdb/m);
 });

@@ -16,7 +16,7 @@ import { forRelease, testRows } from '../../../fixtures/variants';
 const fixture = new AppFixture();
 
 async function backUp({ id, name }: TopologySnapshot): Promise<Backup> {
-  const backup = await createBackup(fixture.monitor, id, name, work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, id, name);
   onTestFinished(async () => deleteBackup(await fixture.engine(), backup.id));
   return backup;
 }

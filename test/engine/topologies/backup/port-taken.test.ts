@@ -25,7 +25,7 @@ test('another server on the port of the temporary one is not mistaken for the ba
   const t = await create('replication', 'redis:8.0');
   const stranger = headOf(await create('replication', 'redis:8.0', { replicas: 1 }));
   await put(headOf(t), 100);
-  const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
   // The temporary server exits within milliseconds, so one attempt would seldom reach the stranger.
   const attempts = 30;
   ports.push(...Array(attempts).fill(stranger.port));

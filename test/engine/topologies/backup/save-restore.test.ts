@@ -38,7 +38,11 @@ testRows<[Shape, string, Partial<Spec>]>([
     await loadFunctions(fixture, topology);
     const before = await contents(fixture, topology);
 
-    const backup = await createBackup(fixture.monitor, topology.id, `${topology.name} full`, work());
+    const backup = await createBackup(
+      { monitor: fixture.monitor, operation: work() },
+      topology.id,
+      `${topology.name} full`,
+    );
     expect(totalKeys(backup)).toBeGreaterThanOrEqual(before.size - 1);
     expect(await heldContainers(await fixture.engine(), backup.id)).toEqual([]);
 
@@ -53,7 +57,7 @@ testRows<[Shape, string, Partial<Spec>]>([
     expect(await contents(fixture, topology)).toEqual(before);
 
     const name = `${topology.name}-b`;
-    const anew = await createAndRestore(fixture.monitor, backup, name, work());
+    const anew = await createAndRestore({ monitor: fixture.monitor, operation: work() }, backup, name);
     fixture.adopt(anew.id);
     expect(anew.restored.keys).toBe(totalKeys(backup));
     await fixture.monitor.refresh();
@@ -79,9 +83,15 @@ test.each<[Shape, RemovalStrategy, Partial<Spec>, string]>([
     const { id, name } = await fixture.create(await fixture.spec(shape, 'redis:8.6', changes));
     const role = way === 'failover' ? 'master' : 'replica';
     const gone = node(fixture.get(id), (n) => observedRole(n) === role);
-    await removeNode(fixture.monitor, new MigrationRegistry(), id, gone.id, way, work());
-    const backup = await createBackup(fixture.monitor, id, name, work());
-    const anew = await createAndRestore(fixture.monitor, backup, `${name}-b`, work());
+    await removeNode(
+      { monitor: fixture.monitor, operation: work() },
+      new MigrationRegistry(),
+      id,
+      gone.id,
+      way,
+    );
+    const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, id, name);
+    const anew = await createAndRestore({ monitor: fixture.monitor, operation: work() }, backup, `${name}-b`);
     fixture.adopt(anew.id);
     await fixture.monitor.refresh();
     expect(render(describeShape(fixture.get(anew.id)))).toBe(size);

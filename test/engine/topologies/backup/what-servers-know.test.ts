@@ -10,7 +10,7 @@ afterAll(() => fixture.dispose(), 60_000);
 const headOf = (t: TopologySnapshot) => node(t, (n) => n.index === 0);
 const keys = (at: NodeSnapshot) => fixture.run(at, 'KEYS', 'k:*');
 const restored = async (t: TopologySnapshot): Promise<void> => {
-  const backup = await createBackup(fixture.monitor, t.id, `${t.name} s`, work());
+  const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, `${t.name} s`);
   await fixture.run(headOf(t), 'DEL', 'k:1');
   await restoreBackup(fixture.monitor, backup, t.id, work());
   await deleteBackup(await fixture.engine(), backup.id);

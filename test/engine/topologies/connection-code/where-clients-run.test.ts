@@ -79,12 +79,11 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
         program(),
         (async () => {
           await moveSlots(
-            fixture.monitor,
+            { monitor: fixture.monitor, operation: work() },
             new MigrationRegistry(),
             id,
             moves,
             { method: 'keyByKey' },
-            work(),
           );
           await runFailover(fixture.monitor, id, replicas[i]?.id, work());
         })(),

@@ -40,7 +40,7 @@ async function assertSaves(id: string): Promise<void> {
   await fixture.see(id, 'all is well', 20_000, (t) => topologyHealth(t).level === 'ok');
   const master = node(fixture.get(id), (n) => n.intended === 'master');
   expect(await fixture.run(master, 'GET', 'k')).toBe('v');
-  const checks = await verifyTopology(fixture.monitor, id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
 }
 

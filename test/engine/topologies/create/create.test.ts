@@ -19,7 +19,7 @@ onEveryServer('redis:8.0', (image) => {
     expect(render(topologyHealth(t).sentence)).toBe(`${t.nodes[0]?.name} is master; 2 of 2 replicas in sync`);
     expect(t.state).toBe('complete');
     expect(t.nodes.map(observedRole)).toEqual(['master', 'replica', 'replica']);
-    const checks = await verifyTopology(fixture.monitor, t.id, work());
+    const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
     await removeTopology(fixture.monitor, t.id, work());
     expect(await fixture.leftovers(t.id)).toEqual([]);
@@ -31,7 +31,7 @@ onEveryServer('redis:8.0', (image) => {
       password: 'p"a\\s s\'1',
     });
     expect(topologyHealth(t)).toMatchObject({ level: 'ok' });
-    const checks = await verifyTopology(fixture.monitor, t.id, work());
+    const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
     expect(checks.map((c) => render(c.what))).toContain('Every sentinel can save its configuration');
     await removeTopology(fixture.monitor, t.id, work());

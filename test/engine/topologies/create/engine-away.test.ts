@@ -41,7 +41,7 @@ test('the engine goes away in the middle of a creation and comes back: the cause
 test('the engine goes away while a backup and its topology are deleted: deleting them again deletes the rest', async () => {
   const monitor = relay.monitor();
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { replicasPerMaster: 0 }));
-  const { id } = await createBackup(fixture.monitor, t.id, t.name, work());
+  const { id } = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
   const engine = await monitor.connect();
   const getVolume = engine.docker.getVolume.bind(engine.docker);
   let asked = 0;

@@ -40,7 +40,7 @@ onServers('valkey/valkey:8.1', (image) => {
     for (const n of fixture.get(t.id).nodes.filter((x) => x.intended !== 'sentinel')) {
       expect(await fixture.run(n, 'GET', 'written-meanwhile'), n.name).toBe('yes');
     }
-    const checks = await verifyTopology(fixture.monitor, t.id, work());
+    const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
     await removeTopology(fixture.monitor, t.id, work());
   });
@@ -67,7 +67,7 @@ onServers('valkey/valkey:8.1', (image) => {
       40_000,
       (s) => s.nodes.every((n) => runId(n) !== before.get(n.id)) && topologyHealth(s).level === 'ok',
     );
-    const checks = await verifyTopology(fixture.monitor, t.id, work());
+    const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
     await removeTopology(fixture.monitor, t.id, work());
   });

@@ -68,7 +68,9 @@ onEveryServer('valkey/valkey:8.1', (image) => {
     await fixture.monitor.refresh();
     await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
     expect(
-      (await verifyTopology(fixture.monitor, t.id, work())).filter((c) => c.outcome === 'failed'),
+      (await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id)).filter(
+        (c) => c.outcome === 'failed',
+      ),
     ).toEqual([]);
     await removeTopology(fixture.monitor, t.id, work());
   });

@@ -50,7 +50,9 @@ testRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['clus
     const finished = await monitor.queryNodes(id);
     expect(finished?.state).toBe('complete');
     expect(finished && topologyHealth(finished).level).toBe('ok');
-    expect((await verifyTopology(monitor, id, work())).filter((c) => c.outcome === 'failed')).toEqual([]);
+    expect(
+      (await verifyTopology({ monitor, operation: work() }, id)).filter((c) => c.outcome === 'failed'),
+    ).toEqual([]);
     await removeTopology(monitor, id, work());
     expect(await fixture.leftovers(id)).toEqual([]);
     monitor.dispose();

@@ -18,7 +18,9 @@ test('a topology is ready although its sentinels remember a removed replica, whi
   await docker('volume', 'rm', ...Mounts.flatMap(({ Name }) => Name ?? []));
 
   await waitUntilVerified(fixture.monitor, t.id, 20_000, work());
-  const failed = (await verifyTopology(fixture.monitor, t.id, work())).filter((c) => c.outcome === 'failed');
+  const failed = (await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id)).filter(
+    (c) => c.outcome === 'failed',
+  );
   expect(failed.map(({ what }) => render(what))).toEqual([
     expect.stringMatching(/^Every sentinel knows 1 replica/),
   ]);

@@ -94,7 +94,7 @@ test('a backup is restored into it, and into a new topology of the same kind', {
   await backUpTopology(fixture.app, fixture.get(id), name, work());
   const backup = (await listBackups(await fixture.engine())).saved.find((one) => one.name === name);
   if (!backup) throw new Error('no backup');
-  onTestFinished(() => deleteBackups(fixture.monitor, [backup], work()));
+  onTestFinished(() => deleteBackups({ monitor: fixture.monitor, operation: work() }, [backup]));
   await fixture.run(fixture.master(id), 'FLUSHALL');
   await restoreTopology(fixture.app, backup, fixture.get(id), work());
   await expectIntact();

@@ -12,7 +12,12 @@ afterAll(() => fixture.dispose());
 
 const ONLY = ' (only responding nodes were checked)';
 const table = async (id: string) =>
-  new Map((await verifyTopology(fixture.monitor, id, work())).map((c) => [render(c.what), c]));
+  new Map(
+    (await verifyTopology({ monitor: fixture.monitor, operation: work() }, id)).map((c) => [
+      render(c.what),
+      c,
+    ]),
+  );
 const outcomes = async (id: string) =>
   [...(await table(id))].map(([what, { outcome }]) => `${outcome}: ${what.replace(ONLY, ' …')}`);
 

@@ -98,9 +98,9 @@ onServers('redis:8.8', (image) => {
       if (how === 'promotion') {
         await killNodes(fixture.monitor, [old.id], work());
         await fixture.monitor.queryNodes(t.id);
-        await expect(runPromotion(fixture.monitor, t.id, to.id, 'promote', standStill)).rejects.toThrow(
-          Failure,
-        );
+        await expect(
+          runPromotion({ monitor: fixture.monitor, operation: standStill }, t.id, to.id, 'promote'),
+        ).rejects.toThrow(Failure);
       } else await expect(runFailover(fixture.monitor, t.id, undefined, standStill)).rejects.toThrow(Failure);
       execFileSync('docker', ['unpause', other]);
       const [, file = ''] = /config_file:(\S+)/.exec(String(await fixture.run(to, 'INFO', 'server'))) ?? [];
@@ -167,7 +167,7 @@ onServers('redis:8.8', (image) => {
     await fixture.see(t.id, 'the master is silent', 10_000, ({ nodes }) =>
       nodes.some(({ id, answer }) => id === old.id && answer.kind === 'unreachable'),
     );
-    await runPromotion(fixture.monitor, t.id, replica?.id ?? '', 'promote', work());
+    await runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, replica?.id ?? '', 'promote');
     const now = await fixture.see(t.id, 'it follows', 30_000, (s) => {
       const node = s.nodes.find((n) => n.id === old.id);
       return node && observedRole(node) === 'replica' && s;
@@ -186,7 +186,7 @@ onServers('redis:8.8', (image) => {
     await fixture.monitor.queryNodes(t.id);
     // As when our window dies at this moment, and somebody starts what is stopped.
     const started = faultAt(/ is master$/, () => execFileSync('docker', ['start', requireContainer(old).id]));
-    await runPromotion(fixture.monitor, t.id, replica?.id ?? '', 'promote', started);
+    await runPromotion({ monitor: fixture.monitor, operation: started }, t.id, replica?.id ?? '', 'promote');
     await keepsAll(t);
     expect(fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
   });
@@ -207,7 +207,7 @@ onServers('redis:8.8', (image) => {
     ];
     const may = (rule: string) => execFileSync('docker', cli(replica, 'ACL', 'SETUSER', 'default', rule));
     const promoted = (onStep?: (step: string) => void) =>
-      runPromotion(fixture.monitor, t.id, replica.id, 'promote', work(onStep));
+      runPromotion({ monitor: fixture.monitor, operation: work(onStep) }, t.id, replica.id, 'promote');
     const stateOfOld = async () => {
       await fixture.monitor.relist();
       return fixture.get(t.id).nodes.find(({ id }) => id === old.id)?.container?.state;
@@ -246,9 +246,9 @@ onServers('redis:8.8', (image) => {
     const why = { key: '{0} has not received any data from its master yet' };
     expect(planFailover(now)).toMatchObject({ kind: 'cannot', why, promotions: [] });
     const [replica] = replicasOf(t);
-    await expect(runPromotion(fixture.monitor, t.id, replica?.id ?? '', 'promote', work())).rejects.toThrow(
-      `${replica?.name} cannot be promoted with the chosen method right now`,
-    );
+    await expect(
+      runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, replica?.id ?? '', 'promote'),
+    ).rejects.toThrow(`${replica?.name} cannot be promoted with the chosen method right now`);
     for (const one of replicasOf(t)) expect(await fixture.run(one, 'ROLE')).toContain('slave');
     execFileSync('docker', ['unpause', requireContainer(headOf(t)).id]);
     await keepsAll(t);

@@ -42,12 +42,11 @@ onEveryServer('redis:8.0', (image) => {
     await fillSlot(fixture, from, slot, 50_000);
     const migrations = new MigrationRegistry();
     const moving = moveSlots(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       migrations,
       t.id,
       [moveOf(from, to, [slot])],
       { method: 'keyByKey' },
-      work(),
     );
     await underWay(to, slot);
     execFileSync('docker', ['pause', requireContainer(to).id]);
@@ -85,12 +84,11 @@ onEveryServer('redis:8.0', (image) => {
       });
       const move = moveOf(from, to, [moved]);
       const moving = moveSlots(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation: work() },
         new MigrationRegistry(),
         t.id,
         [move],
         { method: 'keyByKey' },
-        work(),
       ).catch((error: unknown) => expect(error).toBeInstanceOf(Failure));
       const successor = await fixture.see(t.id, 'its replica is master', 30_000, ({ nodes }) =>
         nodes.find((n) => n.shard === to.shard && n.id !== to.id && observedRole(n) === 'master'),
@@ -119,9 +117,9 @@ onEveryServer('redis:8.0', (image) => {
     await fillSlot(fixture, from, slot, 50_000);
     const migrations = new MigrationRegistry();
     const move = moveOf(from, to, [slot]);
-    const moving = moveSlots(fixture.monitor, migrations, t.id, [move], { method: 'keyByKey' }, work()).catch(
-      (error: Failure) => error,
-    );
+    const moving = moveSlots({ monitor: fixture.monitor, operation: work() }, migrations, t.id, [move], {
+      method: 'keyByKey',
+    }).catch((error: Failure) => error);
     await underWay(to, slot);
     await docker('pause', requireContainer(to).id);
     expect(String(await moving)).toContain(to.name);
@@ -152,15 +150,17 @@ onEveryServer('redis:8.0', (image) => {
       if (isLost) throw new LockLost(text('another one may have taken over'));
     };
     const moving = moveSlots(
-      fixture.monitor,
+      {
+        monitor: fixture.monitor,
+        operation: {
+          ...work(),
+          proveLock,
+        },
+      },
       migrations,
       t.id,
       [move],
       { method: 'keyByKey' },
-      {
-        ...work(),
-        proveLock,
-      },
     ).catch((error: Failure) => error);
     await underWay(to, slot);
     await docker('pause', requireContainer(to).id);
@@ -183,12 +183,11 @@ onEveryServer('redis:8.0', (image) => {
     const [few = 0, many = 0] = firstSlots(from, 2);
     const move = (slot: number, migrations = new MigrationRegistry()) =>
       moveSlots(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation: work() },
         migrations,
         t.id,
         [moveOf(from, to, [slot])],
         { method: 'keyByKey' },
-        work(),
       );
     const found = async (slot: number) => {
       const now = await fixture.monitor.queryNodes(t.id);
@@ -257,12 +256,11 @@ onEveryServer('redis:8.0', (image) => {
     await fillSlot(fixture, from, slot, 100_000);
     const migrations = new MigrationRegistry();
     const moving = moveSlots(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       migrations,
       t.id,
       [moveOf(from, to, [slot])],
       { method: 'keyByKey' },
-      work(),
     );
     await underWay(to, slot);
     migrations.pause(t.id);

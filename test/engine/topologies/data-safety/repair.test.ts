@@ -40,7 +40,7 @@ test('a replica is not pointed to a master that has lost all data, and the advic
   await expect(repairer.repair(t.id, repair)).rejects.toThrow('would lose all its data');
 
   await stopNodes(fixture.monitor, [master.id], work());
-  await runPromotion(fixture.monitor, t.id, replica.id, 'promote', work());
+  await runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, replica.id, 'promote');
   await startNodes(fixture.monitor, [master.id], work());
   await keepsAll(t);
 });

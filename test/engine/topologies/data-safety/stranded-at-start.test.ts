@@ -25,7 +25,9 @@ test('keys that a master would delete as it starts, because their slot is anothe
   await docker('stop', ...t.nodes.map((one) => requireContainer(one).id));
   const ours = async () =>
     (await listBackups(await fixture.engine())).saved.filter(({ name }) => name.startsWith(t.name));
-  onTestFinished(async () => void (await deleteBackups(fixture.monitor, await ours(), work())));
+  onTestFinished(
+    async () => void (await deleteBackups({ monitor: fixture.monitor, operation: work() }, await ours())),
+  );
 
   await succeed('start', t.name);
 

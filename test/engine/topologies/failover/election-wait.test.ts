@@ -92,7 +92,12 @@ test('a forced failover waits for the voters too', { tags: ['release'] }, async 
   await elect(master);
   await killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   await fixture.monitor.relist();
-  await runPromotion(fixture.monitor, id, b.id, 'force', { ...work(), acceptLoss: true });
+  await runPromotion(
+    { monitor: fixture.monitor, operation: { ...work(), acceptLoss: true } },
+    id,
+    b.id,
+    'force',
+  );
   const { nodes } = await fixture.monitor.query(id);
   expect(nodes.filter((node) => node.id === b.id).map(observedRole)).toEqual(['master']);
 });

@@ -74,12 +74,11 @@ test.each(ATOMIC)(
     await fill(to, 8000);
     const move = (slot: number, method: 'atomic' | 'keyByKey') =>
       moveSlots(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation: work() },
         new MigrationRegistry(),
         t.id,
         [moveOf(from, to, [slot])],
         { method },
-        work(),
       );
     for (const [slot, method] of (['atomic', 'keyByKey'] as const).entries()) {
       await fill(from, slot);
@@ -124,9 +123,8 @@ test('a small full cache is restored into itself and changed, with a password be
   await fill(first);
   onTestFinished(async () =>
     deleteBackups(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       (await listBackups(await fixture.engine())).saved.filter(({ topology }) => topology.id === t.id),
-      work(),
     ),
   );
   await succeed('backup', t.name, t.name);

@@ -101,7 +101,7 @@ async function expectHandover(shape: Shape, image: string): Promise<void> {
   expect(seen.result.checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
   const after = await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok' && s);
   expect(observedRole(node(after, (n) => n.id === chosen.id))).toBe('master');
-  const checks = await verifyTopology(fixture.monitor, t.id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
   if (shape === 'sentinel') {
     // Once every sentinel has itself seen all nodes in their new roles, none has a reason for a second failover.
@@ -185,7 +185,7 @@ test('a lone sentinel monitors the new master', { tags: ['release'] }, async () 
   );
   expect(seen.lost).toBe(0);
   expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
-  const checks = await verifyTopology(fixture.monitor, t.id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
   await removeTopology(fixture.monitor, t.id, work());
 });
@@ -261,7 +261,12 @@ test('replication: the master is dead; a replica is promoted, and the master com
   expect((await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()))).message).toContain(
     'unavailable',
   );
-  const result = await runPromotion(fixture.monitor, t.id, chosen.id, 'promote', work());
+  const result = await runPromotion(
+    { monitor: fixture.monitor, operation: work() },
+    t.id,
+    chosen.id,
+    'promote',
+  );
   expect(result).toMatchObject({ to: chosen.name, from: old.name, lostBytes: undefined });
   await startNodes(fixture.monitor, [old.id], work());
   await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
@@ -276,7 +281,7 @@ test('sentinel: the master is dead and nobody has noticed; a replica is promoted
   const old = node(t, (n) => observedRole(n) === 'master');
   await killNodes(fixture.monitor, [old.id], work());
   const chosen = lastReplica(t.id);
-  await runPromotion(fixture.monitor, t.id, chosen.id, 'promote', work());
+  await runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id, 'promote');
   const named = await fixture.monitor.queryNodes(t.id);
   const views = named?.nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views : []));
   expect(views?.map((v) => v.masterPort)).toEqual([chosen.port, chosen.port, chosen.port]);
@@ -313,16 +318,30 @@ test('cluster: the master is dead and FORCE is voted for; most are dead and only
   if (!chosen) throw new Error('a replica');
   await fixture.monitor.queryNodes(t.id);
   expect(
-    (await failureOf(runPromotion(fixture.monitor, t.id, chosen.id, 'takeover', work()))).message,
+    (
+      await failureOf(
+        runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id, 'takeover'),
+      )
+    ).message,
   ).toContain(chosen.name);
-  const forced = await runPromotion(fixture.monitor, t.id, chosen.id, 'force', work());
+  const forced = await runPromotion(
+    { monitor: fixture.monitor, operation: work() },
+    t.id,
+    chosen.id,
+    'force',
+  );
   expect(forced.to).toBe(chosen.name);
   await killNodes(fixture.monitor, [two.master.id, three.master.id], work());
   const next = two.replicas[0];
   if (!next) throw new Error('a replica');
   const now = await fixture.monitor.queryNodes(t.id);
   expect(now && planFailover(now, next.id)).toMatchObject({ promotions: [{ method: 'takeover' }] });
-  const taken = await runPromotion(fixture.monitor, t.id, next.id, 'takeover', work());
+  const taken = await runPromotion(
+    { monitor: fixture.monitor, operation: work() },
+    t.id,
+    next.id,
+    'takeover',
+  );
   expect(taken.to).toBe(next.name);
   await removeTopology(fixture.monitor, t.id, work());
 });

@@ -51,7 +51,12 @@ async function promoted(own: boolean) {
     return hand.node(master).container?.state === 'exited';
   });
   const { id } = hand.of(master);
-  const outcome = await runPromotion(hand.monitor, id, hand.node(replica).id, 'promote', work());
+  const outcome = await runPromotion(
+    { monitor: hand.monitor, operation: work() },
+    id,
+    hand.node(replica).id,
+    'promote',
+  );
   return { id, master, replica, outcome };
 }
 

@@ -45,9 +45,8 @@ export async function unwatched(lab: Fixture, shape: Shape, image: string, chang
   onTestFinished(async () => {
     const { saved } = await listBackups(await lab.engine());
     await deleteBackups(
-      lab.monitor,
+      { monitor: lab.monitor, operation: work() },
       saved.filter((backup) => backup.topology.id === id),
-      work(),
     );
     await removeTopology(lab.monitor, id, work());
   }, 60_000);

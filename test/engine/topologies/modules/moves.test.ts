@@ -47,10 +47,19 @@ test.each([
   const t = await data.fill();
   const [owner, other] = ends(t);
   const move = (from: NodeSnapshot, to: NodeSnapshot, acceptLoss: boolean) =>
-    moveSlots(data.monitor, new MigrationRegistry(), t.id, [moveOf(from, to, [Number(SLOT)])], options, {
-      ...work(),
-      acceptLoss,
-    });
+    moveSlots(
+      {
+        monitor: data.monitor,
+        operation: {
+          ...work(),
+          acceptLoss,
+        },
+      },
+      new MigrationRegistry(),
+      t.id,
+      [moveOf(from, to, [Number(SLOT)])],
+      options,
+    );
   await expect(move(owner, other, false)).rejects.toThrow(`{b}raw ${LOSS}`);
   await data.expectSame();
   expect((await move(owner, other, true)).remarks.map((remark) => render(remark)).join()).toContain(LOSS);

@@ -29,7 +29,8 @@ afterAll(async () => {
 }, 60_000);
 
 const run = (at: NodeSnapshot, line: string): Promise<unknown> => fixture.run(at, ...line.split(' '));
-const backUp = (t: TopologySnapshot): Promise<Backup> => createBackup(fixture.monitor, t.id, t.name, work());
+const backUp = (t: TopologySnapshot): Promise<Backup> =>
+  createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
 
 async function create(
   command: string,

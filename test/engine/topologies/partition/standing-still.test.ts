@@ -94,18 +94,24 @@ test('a master stays paused if healing stands still between the sentinels’ tru
   const writer = new Writer(headOf(t));
   await lab.partition(t.id, headOf(t));
   let next: 'goes on' | 'stands still' | 'has stood still' = 'goes on';
-  await runHeal(lab.monitor, t.id, {
-    ...work(),
-    step(what) {
-      if (next === 'goes on' && render(what).includes('Reconnecting')) next = 'stands still';
+  await runHeal(
+    {
+      monitor: lab.monitor,
+      operation: {
+        ...work(),
+        step(what) {
+          if (next === 'goes on' && render(what).includes('Reconnecting')) next = 'stands still';
+        },
+        async proveLock() {
+          if (next !== 'stands still') return;
+          next = 'has stood still';
+          // The pause holds back the sentinels' pings.
+          await lab.untilReplaced(t);
+        },
+      },
     },
-    async proveLock() {
-      if (next !== 'stands still') return;
-      next = 'has stood still';
-      // The pause holds back the sentinels' pings.
-      await lab.untilReplaced(t);
-    },
-  });
+    t.id,
+  );
   expect(next).toBe('has stood still');
   await expectKept(t, writer);
 }, 120_000);

@@ -18,7 +18,7 @@ async function main(): Promise<void> {
   await monitor.refresh();
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
   const plan = await prepareAddition(monitor, id, { kind: 'shard', replicas: 1 });
-  await addNodes(monitor, plan, { signal: new AbortController().signal, step });
+  await addNodes({ monitor, operation: { signal: new AbortController().signal, step } }, plan);
 }
 
 void main();

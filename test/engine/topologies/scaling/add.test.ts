@@ -15,7 +15,10 @@ const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
 const add = async (id: string, request: AdditionRequest) => {
-  await addNodes(fixture.monitor, await prepareAddition(fixture.monitor, id, request), work());
+  await addNodes(
+    { monitor: fixture.monitor, operation: work() },
+    await prepareAddition(fixture.monitor, id, request),
+  );
   return fixture.get(id);
 };
 
@@ -24,7 +27,7 @@ async function demand(id: string, shape: string): Promise<void> {
   const t = await fixture.see(id, 'healthy', 15_000, (s) => topologyHealth(s).level === 'ok' && s);
   expect(render(describeShape(t))).toBe(shape);
   expect(t.joining ?? []).toEqual([]);
-  const checks = await verifyTopology(fixture.monitor, id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
 }
 
@@ -90,7 +93,9 @@ onServers('redis:8.0', (image) => {
       for (const replicas of [1, 0]) {
         const before = fixture.get(t.id).nodes;
         const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'shard', replicas });
-        const remarks = (await addNodes(fixture.monitor, plan, work())).map((remark) => render(remark));
+        const remarks = (await addNodes({ monitor: fixture.monitor, operation: work() }, plan)).map(
+          (remark) => render(remark),
+        );
         expect(remarks).toEqual(replicas > 0 ? [] : [expect.stringContaining('it has 0 replicas')]);
         const added = fixture.get(t.id).nodes.filter((n) => !before.some(({ id }) => id === n.id));
         expect(added).toHaveLength(1 + replicas);

@@ -37,14 +37,18 @@ async function later(): Promise<EngineMonitor> {
 }
 
 const passes = async (monitor: EngineMonitor, id: string) =>
-  expect((await verifyTopology(monitor, id, work())).filter((c) => c.outcome !== 'passed')).toEqual([]);
+  expect(
+    (await verifyTopology({ monitor, operation: work() }, id)).filter((c) => c.outcome !== 'passed'),
+  ).toEqual([]);
 
 test('cluster: an addition that is cancelled when its nodes have met leaves nothing and nobody who knows them', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
   for (const at of ['Starting', 'synchronizes', 'Checking']) {
     const cancelled = work((step, cancel) => step.includes(at) && cancel());
     const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 });
-    await expect(addNodes(fixture.monitor, plan, cancelled)).rejects.toBeInstanceOf(Cancelled);
+    await expect(addNodes({ monitor: fixture.monitor, operation: cancelled }, plan)).rejects.toBeInstanceOf(
+      Cancelled,
+    );
     const now = fixture.get(t.id);
     expect([now.nodes.length, now.joining ?? [], now.state]).toEqual([6, [], 'complete']);
     expect((await fixture.leftovers(t.id)).length).toBe(6 + 6 + 1);
@@ -69,7 +73,9 @@ test('an addition that fails because the master has died keeps the copy of its d
   const dying = work((step) => {
     if (step.includes('Checking')) execFileSync('docker', ['kill', requireContainer(old).id]);
   });
-  await expect(addNodes(fixture.monitor, plan, dying)).rejects.toThrow('may have the only copy');
+  await expect(addNodes({ monitor: fixture.monitor, operation: dying }, plan)).rejects.toThrow(
+    'may have the only copy',
+  );
   const [added] = fixture.get(t.id).joining ?? [];
   expect(added?.container.state).toBe('running');
   await expect(
@@ -84,9 +90,8 @@ test('what another window has added completely is not removed as unfinished', {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const of = node(t, (n) => observedRole(n) === 'master').id;
   await addNodes(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: work() },
     await prepareAddition(fixture.monitor, t.id, { kind: 'replica', of }),
-    work(),
   );
   const rows = await listTopologyContainers(await fixture.engine());
   const [addition] = rows.flatMap(({ labels }) => (labels?.topology === t.id ? (labels.addition ?? []) : []));
@@ -112,7 +117,7 @@ test('a window that dies while adding leaves what another can finish, or remove'
   });
   expect(seen?.nodes.length).toBe(6);
   const [first] = seen?.joining ?? [];
-  await finishAddition(monitor, first?.id ?? '', work());
+  await finishAddition({ monitor, operation: work() }, first?.id ?? '');
   expect(monitor.store.get(t.id)?.nodes.length).toBe(8);
   expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
   await passes(monitor, t.id);
@@ -134,7 +139,7 @@ test('a window that dies while adding leaves what another can finish, or remove'
   const [created, lacking] = incomplete?.joining ?? [];
   if (!incomplete || !created || !lacking) throw new Error('nothing was left');
   await removeContainer(await fixture.engine(), lacking.container.id);
-  const error = await finishAddition(monitor, created.id, work()).catch((e: unknown) => e);
+  const error = await finishAddition({ monitor, operation: work() }, created.id).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(Failure);
   await removeAddition({ monitor, topology: incomplete, operation: work() }, created.addition);
   expect(await fixture.leftovers(t.id)).toHaveLength(8 + 8 + 1);
@@ -146,7 +151,13 @@ test('a window that dies while adding leaves what another can finish, or remove'
 test('the node with the mark of completeness goes, and the topology stays complete for every window', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   const first = node(t, (n) => n.index === 0);
-  await removeNode(fixture.monitor, new MigrationRegistry(), t.id, first.id, 'failover', work());
+  await removeNode(
+    { monitor: fixture.monitor, operation: work() },
+    new MigrationRegistry(),
+    t.id,
+    first.id,
+    'failover',
+  );
   const monitor = await later();
   expect(monitor.store.get(t.id)).toMatchObject({ state: 'complete', spec: { replicas: 1 } });
   monitor.dispose();
@@ -156,7 +167,13 @@ test('the node with the mark of completeness goes, and the topology stays comple
   const dead = node(now, (n) => observedRole(n) === 'replica');
   await killNodes(fixture.monitor, [dead.id], work());
   await fixture.monitor.queryNodes(t.id);
-  await removeNode(fixture.monitor, new MigrationRegistry(), t.id, dead.id, 'leave', work());
+  await removeNode(
+    { monitor: fixture.monitor, operation: work() },
+    new MigrationRegistry(),
+    t.id,
+    dead.id,
+    'leave',
+  );
   const [last] = fixture.get(t.id).nodes;
   const refused = planNodeRemoval(fixture.get(t.id), last?.id ?? '');
   expect(refused.kind === 'cannot' && render(refused.why)).toContain('no replica can take over');
@@ -169,13 +186,19 @@ test('cluster: a removal that is cancelled after draining goes on when it is ask
   const gone = node(t, (n) => observedRole(n) === 'master');
   const stopping = work((step, cancel) => step.includes('follows') && cancel());
   await expect(
-    removeNode(fixture.monitor, migrations, t.id, gone.id, 'repoint', stopping),
+    removeNode({ monitor: fixture.monitor, operation: stopping }, migrations, t.id, gone.id, 'repoint'),
   ).rejects.toBeInstanceOf(Cancelled);
   await fixture.see(t.id, 'all slots are served', 10_000, (s) => topologyHealth(s).level === 'ok');
   const again = planNodeRemoval(fixture.get(t.id), gone.id);
   if (again.kind !== 'ways') throw new Error(render(again.why));
   expect(again.plans[0]?.moves).toEqual([]);
-  await removeNode(fixture.monitor, migrations, t.id, gone.id, again.plans[0]?.way ?? 'leave', work());
+  await removeNode(
+    { monitor: fixture.monitor, operation: work() },
+    migrations,
+    t.id,
+    gone.id,
+    again.plans[0]?.way ?? 'leave',
+  );
   await passes(fixture.monitor, t.id);
   expect((await fixture.leftovers(t.id)).join()).not.toContain(requireContainer(gone).name);
 

@@ -19,7 +19,7 @@ afterAll(() => fixture.dispose());
 
 async function add(id: string, request: AdditionRequest): Promise<NodeSnapshot> {
   const plan = await prepareAddition(fixture.monitor, id, request);
-  const remarks = await addNodes(fixture.monitor, plan, work());
+  const remarks = await addNodes({ monitor: fixture.monitor, operation: work() }, plan);
   expect(remarks.map((remark) => render(remark))).toEqual([]);
   return node(fixture.get(id), ({ name }) => name === plan.newNodes[0]?.name);
 }
@@ -76,7 +76,13 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
     await fixture.run(first, 'ACL', 'SETUSER', 'viewer', 'on', '>pw', '+ping');
     const second = await add(t.id, { kind: 'sentinels', count: 1, quorum: 2 });
     // This makes the second one monitor the master anew, which must not reset its options.
-    await removeNode(fixture.monitor, new MigrationRegistry(), t.id, first.id, 'leave', work());
+    await removeNode(
+      { monitor: fixture.monitor, operation: work() },
+      new MigrationRegistry(),
+      t.id,
+      first.id,
+      'leave',
+    );
     const file = await saved(second, 'sentinel.conf');
     for (const line of [
       'resolve-hostnames yes',
@@ -102,10 +108,19 @@ test('a new cluster replica is like its own master, and is kept once it has the 
 
   await killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   const remove = (acceptLoss: boolean) =>
-    removeNode(fixture.monitor, new MigrationRegistry(), t.id, replica.id, 'leave', {
-      ...work(),
-      acceptLoss,
-    });
+    removeNode(
+      {
+        monitor: fixture.monitor,
+        operation: {
+          ...work(),
+          acceptLoss,
+        },
+      },
+      new MigrationRegistry(),
+      t.id,
+      replica.id,
+      'leave',
+    );
   await expect(remove(false)).rejects.toThrow('the last copy of its 100 keys');
   expect(await fixture.run(replica, 'DBSIZE')).toBe(100);
   expect((await remove(true)).map((remark) => render(remark)).join()).toContain('were not checked');
@@ -117,7 +132,13 @@ test('a replica is kept if its master dies while it is being removed', async () 
   const [master, replica] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
   const proveLock = async () => killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   await expect(
-    removeNode(fixture.monitor, new MigrationRegistry(), t.id, replica.id, 'leave', { ...work(), proveLock }),
+    removeNode(
+      { monitor: fixture.monitor, operation: { ...work(), proveLock } },
+      new MigrationRegistry(),
+      t.id,
+      replica.id,
+      'leave',
+    ),
   ).rejects.toThrow('was stopped but not removed');
   expect(fixture.get(t.id).nodes).toHaveLength(2);
 });

@@ -25,13 +25,13 @@ const migrations = new MigrationRegistry();
 afterAll(() => fixture.dispose());
 
 const remove = (id: string, gone: NodeSnapshot, way: RemovalStrategy) =>
-  removeNode(fixture.monitor, migrations, id, gone.id, way, work());
+  removeNode({ monitor: fixture.monitor, operation: work() }, migrations, id, gone.id, way);
 
 /** It is what is said, it is well, every check of Verify passes, and nobody knows who went. */
 async function demand(id: string, shape: string, gone: readonly NodeSnapshot[]): Promise<void> {
   const t = await fixture.see(id, 'healthy', 15_000, (s) => topologyHealth(s).level === 'ok' && s);
   expect(render(describeShape(t))).toBe(shape);
-  const checks = await verifyTopology(fixture.monitor, id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
   const said = JSON.stringify(t.nodes.map((n) => n.answer));
   for (const { ip, port } of gone.map(nodeRef)) expect(said).not.toContain(`"ip":"${ip}","port":${port}`);
@@ -52,14 +52,19 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     });
     const kept = await whileWriting(fixture, t.id, async () => {
       await addNodes(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation: work() },
         await prepareAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 }),
-        work(),
       );
       const grown = await fixture.monitor.query(t.id);
       const plan = planMoves(grown, resolveMigrationRequest(grown, { how: 'rebalance' }));
       if (plan.kind !== 'move') throw new Error('slots to move');
-      const spread = await moveSlots(fixture.monitor, migrations, t.id, plan.moves, {}, work());
+      const spread = await moveSlots(
+        { monitor: fixture.monitor, operation: work() },
+        migrations,
+        t.id,
+        plan.moves,
+        {},
+      );
       expect(spread.outcome).toBe('done');
       expect(spread.slotsMoved).toBeGreaterThan(3900);
       const [first] = topologyStructure(fixture.get(t.id)).shards;
@@ -118,7 +123,7 @@ test('cluster: a master is removed although its shard takes seconds to load the 
   // Until the replica has begun to load.
   const standStill = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700);
   const slow = work((step) => step.includes('follows') && standStill());
-  await removeNode(fixture.monitor, migrations, t.id, gone.id, 'repoint', slow);
+  await removeNode({ monitor: fixture.monitor, operation: slow }, migrations, t.id, gone.id, 'repoint');
   await demand(t.id, 'cluster 2+3', [gone]);
   expect(await harm(fixture, t.id, 1)).toEqual(UNHARMED);
   await removeTopology(fixture.monitor, t.id, work());
@@ -139,9 +144,9 @@ test('a removal is reported as done even if another node dies before the final c
         await killNodes(fixture.monitor, [victim.id], work());
     },
   };
-  await expect(removeNode(fixture.monitor, migrations, t.id, gone.id, 'leave', operation)).rejects.toThrow(
-    `${gone.name} was removed, but`,
-  );
+  await expect(
+    removeNode({ monitor: fixture.monitor, operation }, migrations, t.id, gone.id, 'leave'),
+  ).rejects.toThrow(`${gone.name} was removed, but`);
   expect(fixture.get(t.id).nodes.map(({ name }) => name)).not.toContain(gone.name);
 });
 
@@ -160,7 +165,7 @@ test('if a sentinel refuses the new quorum after a removal, the error gives the 
     },
   };
   await expect(
-    removeNode(fixture.monitor, migrations, t.id, gone.id, 'leave', operation),
+    removeNode({ monitor: fixture.monitor, operation }, migrations, t.id, gone.id, 'leave'),
   ).rejects.toMatchObject({
     message: expect.stringContaining(`${gone.name} was removed, but the quorum`),
     next: { args: [`SENTINEL SET ${t.name} quorum 2`] },

@@ -32,12 +32,11 @@ async function filled(image: Server, changes: Partial<Spec> = { replicasPerMaste
   const slots = firstSlots(from, SLOTS);
   const move = (method?: MigrationMethod, some = slots) =>
     moveSlots(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       new MigrationRegistry(),
       t.id,
       [moveOf(from, to, some)],
       method ? { method } : {},
-      work(),
     );
   const moved = async () => {
     const now = await fixture.monitor.query(t.id);

@@ -36,7 +36,13 @@ testRows(ATOMIC_ROWS)(
     const client = new SteadyClient(t, slots, PASSWORD);
     await client.start();
     const moves = [moveOf(a, b, slots.slice(0, 500)), moveOf(a, c, slots.slice(500))];
-    const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
+    const result = await moveSlots(
+      { monitor: fixture.monitor, operation: work() },
+      new MigrationRegistry(),
+      t.id,
+      moves,
+      {},
+    );
     const met = await client.stop();
     expect(result).toMatchObject({
       outcome: 'done',
@@ -53,7 +59,13 @@ testRows(ATOMIC_ROWS)(
     // Held before the servers were told anything; once they have been, cancelling leaves each batch on one side.
     const more = firstSlots(master(fixture.get(t.id), 1), 4000);
     const migrations = new MigrationRegistry();
-    const moving = moveSlots(fixture.monitor, migrations, t.id, [moveOf(b, c, more)], {}, work());
+    const moving = moveSlots(
+      { monitor: fixture.monitor, operation: work() },
+      migrations,
+      t.id,
+      [moveOf(b, c, more)],
+      {},
+    );
     await seen(migrations, t.id, () => true);
     migrations.pause(t.id);
     const held = await seen(migrations, t.id, (p) => p.state === 'paused' && p.current.length === 0);
@@ -77,7 +89,13 @@ testRows(ATOMIC_ROWS)(
       // Not all of them if the servers have refused a move, and it was cancelled while it went on key by key.
       const own = new Set(eachSlot(ownSlots(node(fixture.get(t.id), ({ id }) => id === from.id))));
       const left = more.filter((slot) => own.has(slot));
-      const again = moveSlots(fixture.monitor, migrations, t.id, [moveOf(from, to, left)], {}, work());
+      const again = moveSlots(
+        { monitor: fixture.monitor, operation: work() },
+        migrations,
+        t.id,
+        [moveOf(from, to, left)],
+        {},
+      );
       await Promise.race([seen(migrations, t.id, (p) => p.current.length > 0), again]);
       await new Promise((r) => setTimeout(r, ms));
       migrations.cancel(t.id);
@@ -115,7 +133,13 @@ test.each([
     });
     onTestFinished(() => stalling.mockRestore());
     const moves = [moveOf(from, to, firstSlots(from, 5461))];
-    const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
+    const result = await moveSlots(
+      { monitor: fixture.monitor, operation: work() },
+      new MigrationRegistry(),
+      t.id,
+      moves,
+      {},
+    );
     expect(result).toMatchObject({ outcome: 'done', method: 'atomic', slotsMoved: 5461, remarks: [] });
     await removeTopology(fixture.monitor, t.id, work());
   },
@@ -132,7 +156,13 @@ test('an import that has failed is cancelled before its slots move key by key', 
   await fixture.run(third, 'CLUSTER', 'MIGRATION', 'IMPORT', '1000', '2000');
   await expect.poll(() => fixture.run(from, 'CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).toHaveLength(1);
   const moves = [moveOf(from, to, firstSlots(from, 50))];
-  const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
+  const result = await moveSlots(
+    { monitor: fixture.monitor, operation: work() },
+    new MigrationRegistry(),
+    t.id,
+    moves,
+    {},
+  );
   expect(result).toMatchObject({ outcome: 'done', method: 'keyByKey', slotsMoved: 50 });
   await fixture.run(third, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ALL');
   await expect.poll(() => harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
@@ -148,12 +178,14 @@ test('slots can be moved key by key after their atomic migration was canceled', 
   const moves = [moveOf(from, to, firstSlots(from, 50))];
   const migrations = new MigrationRegistry();
   await fixture.run(from, 'CONFIG', 'SET', 'rdb-key-save-delay', '100000');
-  const moving = moveSlots(fixture.monitor, migrations, t.id, moves, {}, work());
+  const moving = moveSlots({ monitor: fixture.monitor, operation: work() }, migrations, t.id, moves, {});
   await expect.poll(() => fixture.run(from, 'CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).toHaveLength(1);
   migrations.cancel(t.id);
   expect(await moving).toMatchObject({ outcome: 'cancelled', slotsMoved: 0 });
 
-  const result = await moveSlots(fixture.monitor, migrations, t.id, moves, { method: 'keyByKey' }, work());
+  const result = await moveSlots({ monitor: fixture.monitor, operation: work() }, migrations, t.id, moves, {
+    method: 'keyByKey',
+  });
   expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50 });
   expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
   await removeTopology(fixture.monitor, t.id, work());
@@ -165,7 +197,13 @@ test('what a server refuses is moved key by key, with its words', async () => {
   const [from, to] = [master(t, 0), master(t, 1)];
   expect(await fixture.run(to, 'ACL', 'SETUSER', 'default', '-cluster|migration')).toBe('OK');
   const moves = [moveOf(from, to, firstSlots(from, 50))];
-  const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
+  const result = await moveSlots(
+    { monitor: fixture.monitor, operation: work() },
+    new MigrationRegistry(),
+    t.id,
+    moves,
+    {},
+  );
   expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50 });
   expect(result.remarks.map((remark) => render(remark))).toEqual([
     expect.stringMatching(/aborted the atomic migration \(NOPERM .*\): continuing key by key$/),

@@ -23,12 +23,11 @@ onEveryServer('redis:7.0', (image) => {
     const slots = firstSlots(from, 40);
     const move = (of: readonly number[]) =>
       moveSlots(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation: work() },
         new MigrationRegistry(),
         t.id,
         [moveOf(from, to, of)],
         { method: 'keyByKey' },
-        work(),
       );
     const keyIn = (slot: number, name: string) => `{${tags()[slot]}}:${name}`;
 

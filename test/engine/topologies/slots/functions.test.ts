@@ -152,7 +152,13 @@ onEveryServer('redis:8.0', (image) => {
       await loading;
     };
     const moves = [{ from: from.id, to: to.id, slots: ownSlots(from) }];
-    await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, { ...work(), proveLock });
+    await moveSlots(
+      { monitor: fixture.monitor, operation: { ...work(), proveLock } },
+      new MigrationRegistry(),
+      t.id,
+      moves,
+      {},
+    );
     expect(await call(t, 'late')).toBe('键');
   });
 });

@@ -27,7 +27,14 @@ async function withOneSlot(image: Server, changes: Partial<Spec>) {
   const [from, to] = [master(t, 0), master(t, 1)];
   const tag = await fillSlot(fixture, from, SLOT, 100);
   const migrations = new MigrationRegistry();
-  const move = () => moveSlots(fixture.monitor, migrations, t.id, [moveOf(from, to, [SLOT])], {}, work());
+  const move = () =>
+    moveSlots(
+      { monitor: fixture.monitor, operation: work() },
+      migrations,
+      t.id,
+      [moveOf(from, to, [SLOT])],
+      {},
+    );
 
   /** Writes a key as a client does, who waits while writes are paused. @returns whether the source accepted it */
   const write = async (): Promise<boolean> => {

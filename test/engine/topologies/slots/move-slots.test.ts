@@ -44,12 +44,11 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     const client = new SteadyClient(t, [...ofA, ...ofB], PASSWORD);
     await client.start();
     const result = await moveSlots(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       new MigrationRegistry(),
       t.id,
       moves,
       { method: 'keyByKey' },
-      work(),
     );
     const met = await client.stop();
     expect(result).toMatchObject({ outcome: 'done', slotsMoved: 500, method: 'keyByKey' });
@@ -80,12 +79,11 @@ async function brakes(id: string): Promise<void> {
     states.add(migrations.progressOf(id)?.state ?? 'none');
   });
   const moving = moveSlots(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: work() },
     migrations,
     id,
     [moveOf(from, to, slots)],
     { method: 'keyByKey' },
-    work(),
   );
   await seen(migrations, id, (p) => p.slotsDone > 100);
   migrations.pause(id);
@@ -116,7 +114,13 @@ test('keys in numbered databases are not left behind: the move is refused, or wh
   expect(await inOne(from, 'SET', `${tag}:one`, 'v')).toBe('OK');
   const moves = [moveOf(from, to, [slot])];
   const move = (method?: 'keyByKey') =>
-    moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, method ? { method } : {}, work());
+    moveSlots(
+      { monitor: fixture.monitor, operation: work() },
+      new MigrationRegistry(),
+      t.id,
+      moves,
+      method ? { method } : {},
+    );
   await expect(move('keyByKey')).rejects.toThrow('database 1');
   expect(await inOne(from, 'DBSIZE')).toBe(1);
   await move();

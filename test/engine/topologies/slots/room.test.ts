@@ -33,12 +33,11 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
 
     const move = (method: MigrationMethod, operation: OperationContext = work(), which = slot) =>
       moveSlots(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation },
         new MigrationRegistry(),
         id,
         [moveOf(from, to, [which])],
         { method },
-        operation,
       );
     const counts = () =>
       Promise.all([from, to].map((at) => fixture.run(at, 'CLUSTER', 'COUNTKEYSINSLOT', `${slot}`)));
@@ -85,7 +84,13 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
     test('is refused when the source is drained to be removed', async () => {
       await leaveRoom(3 * MB, master(fixture.get(id), 2));
       await expect(
-        removeNode(fixture.monitor, new MigrationRegistry(), id, from.id, 'together', work()),
+        removeNode(
+          { monitor: fixture.monitor, operation: work() },
+          new MigrationRegistry(),
+          id,
+          from.id,
+          'together',
+        ),
       ).rejects.toThrow(LossRefused);
       expect(await counts()).toEqual([KEYS, 0]);
     });

@@ -27,7 +27,9 @@ async function prepare(image: Server, method: MigrationMethod) {
   const slots = firstSlots(from, SLOTS);
   const migrations = new MigrationRegistry();
   const move = () =>
-    moveSlots(fixture.monitor, migrations, t.id, [moveOf(from, to, slots)], { method }, work());
+    moveSlots({ monitor: fixture.monitor, operation: work() }, migrations, t.id, [moveOf(from, to, slots)], {
+      method,
+    });
   return { t, from, to, slots, move };
 }
 

@@ -114,12 +114,11 @@ onEveryServer('redis:8.0', (image) => {
     const migrations = new MigrationRegistry();
     const slots = firstSlots(from, 5000);
     const moving = moveSlots(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       migrations,
       t.id,
       [moveOf(from, to, slots)],
       { method: 'keyByKey' },
-      work(),
     ).catch((e: unknown) => e);
     await seen(migrations, t.id, (p) => p.slotsDone > 100);
     const died = Date.now();

@@ -30,7 +30,7 @@ const password = 'p$w#1';
 /** It is well, and every check of Verify passes. */
 async function demand(id: string): Promise<TopologySnapshot> {
   const t = await fixture.see(id, 'healthy', 30_000, (s) => topologyHealth(s).level === 'ok' && s);
-  const checks = await verifyTopology(fixture.monitor, id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
   return t;
 }
@@ -62,12 +62,11 @@ onServers('valkey/valkey:9.1', (image) => {
       const [from, to] = method ? [0, 1] : [1, 0];
       const moves = [moveOf(master(fixture.get(t.id), from), master(fixture.get(t.id), to), slots)];
       const moved = await moveSlots(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation: work() },
         new MigrationRegistry(),
         t.id,
         moves,
         method ? { method } : {},
-        work(),
       );
       expect(moved).toMatchObject({ outcome: 'done', slotsMoved: 60 });
     }
@@ -77,20 +76,18 @@ onServers('valkey/valkey:9.1', (image) => {
 
     // The node that keeps the authority's key goes; who comes later gets a certificate all the same.
     await removeNode(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       new MigrationRegistry(),
       t.id,
       node(fixture.get(t.id), (n) => n.index === 0).id,
       'leave',
-      work(),
     );
     await addNodes(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       await prepareAddition(fixture.monitor, t.id, {
         kind: 'replica',
         of: node(fixture.get(t.id), (n) => n.index === 1).id,
       }),
-      work(),
     );
     expect((await demand(t.id)).nodes.length).toBe(6);
     await removeTopology(fixture.monitor, t.id, work());
@@ -119,9 +116,8 @@ onServers('valkey/valkey:9.1', (image) => {
     const t = await fixture.create(spec, { password });
     await runFailover(fixture.monitor, t.id, node(t, (n) => n.index === 2).id, work());
     await addNodes(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       await prepareAddition(fixture.monitor, t.id, { kind: 'sentinels', count: 3, quorum: 2 }),
-      work(),
     );
     const watched = await demand(t.id);
     expect(watched.shape).toBe('sentinel');

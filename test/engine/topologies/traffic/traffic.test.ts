@@ -158,7 +158,7 @@ describe('replication', () => {
 
   test('a restore stops the traffic of another process, admits no new one, and finds no difference', async () => {
     const sender = await startElsewhere();
-    const backup = await createBackup(fixture.monitor, id, 'with traffic', work());
+    const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, id, 'with traffic');
     onTestFinished(async () => discardBackup(fixture.monitor, await fixture.engine(), backup));
     const proveLock = vi.fn(async () => {
       await expect(begin()).rejects.toThrow('during a restore');

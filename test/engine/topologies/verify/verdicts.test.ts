@@ -33,7 +33,7 @@ async function onReplica(
 }
 
 const failedChecks = async ({ id }: TopologySnapshot): Promise<string[]> =>
-  (await verifyTopology(fixture.monitor, id, work(), false))
+  (await verifyTopology({ monitor: fixture.monitor, operation: work() }, id, false))
     .filter(({ outcome }) => outcome === 'failed')
     .map(({ what, evidence }) => `${render(what)}: ${evidence.join('; ')}`);
 
@@ -112,7 +112,7 @@ test('Verify fails if containers were removed, and says nothing about replicas t
   const remove = (role: string) =>
     execFileSync('docker', ['rm', '-f', requireContainer(node(t, ({ intended }) => intended === role)).id]);
   const outcomes = async () =>
-    (await verifyTopology(fixture.monitor, t.id, work(), false)).map(
+    (await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id, false)).map(
       ({ outcome, what }) => `${outcome}: ${render(what)}`,
     );
   remove('replica');

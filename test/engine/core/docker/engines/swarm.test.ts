@@ -240,12 +240,11 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   const [from, to] = [master(made, 0), master(made, 1)];
   const moves = [moveOf(from, to, firstSlots(from, 100))];
   const moved = await moveSlots(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: work() },
     new MigrationRegistry(),
     id,
     moves,
     { method: 'keyByKey' },
-    work(),
   );
   expect(moved).toMatchObject({ outcome: 'done', slotsMoved: 100 });
 
@@ -305,7 +304,11 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
   await fill(fixture.monitor, await now(), 1);
   await ACTS['is restored from a backup'](app, await now(), work());
   const loading = work();
-  const backup = await createBackup(fixture.monitor, id, `${fixture.get(id).name} loaded`, work());
+  const backup = await createBackup(
+    { monitor: fixture.monitor, operation: work() },
+    id,
+    `${fixture.get(id).name} loaded`,
+  );
   await restoreBackup(fixture.monitor, backup, id, loading, 0);
   expect(pathOf(loading)).toBe('snapshots');
 

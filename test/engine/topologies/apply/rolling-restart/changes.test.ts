@@ -34,7 +34,9 @@ async function expectRefusal(
     await backupsOf(fixture, topology),
   ];
   const before = await state();
-  await expect(rollingRestart(fixture.monitor, topology.id, change, work())).rejects.toThrow(message);
+  await expect(
+    rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, change),
+  ).rejects.toThrow(message);
   expect(await state()).toEqual(before);
 }
 
@@ -79,7 +81,8 @@ test(
       { image: 'redis:8.0', replicas: 1, persistence: 'none' },
       async (topology) => {
         const restart = async (change: RestartChange): Promise<number> =>
-          (await rollingRestart(fixture.monitor, topology.id, change, work())).restarted.length;
+          (await rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, change))
+            .restarted.length;
         const values = (name: string): Promise<string[]> =>
           Promise.all(
             topology.nodes.map(async (one) => String(await fixture.run(one, 'CONFIG', 'GET', name))),
@@ -102,7 +105,12 @@ test('restores a node that does not start although the trial passed', { tags: ['
     keepingData(fixture, topology, async () => {
       const passed = { canDowngrade: undefined, notes: [], settings: new Map() };
       await expect(
-        rollingRestart(fixture.monitor, topology.id, adding('io-threads many'), work(), passed),
+        rollingRestart(
+          { monitor: fixture.monitor, operation: work() },
+          topology.id,
+          adding('io-threads many'),
+          passed,
+        ),
       ).rejects.toThrow(/the old one was restored/);
     }),
   ),
@@ -114,9 +122,13 @@ test(
   () =>
     withTopology(fixture, 'replication', { replicas: 0 }, async (topology) => {
       const master = node(topology, isMaster);
-      await rollingRestart(fixture.monitor, topology.id, { image: 'redis:8.0' }, work());
+      await rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, {
+        image: 'redis:8.0',
+      });
       await fixture.run(master, 'FT.CREATE', 'index', 'SCHEMA', 'title', 'TEXT');
-      await rollingRestart(fixture.monitor, topology.id, { image: 'redis:8.6' }, work());
+      await rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, {
+        image: 'redis:8.6',
+      });
       expect(await fixture.run(master, 'FT.INFO', 'index')).toContain('index');
     }),
 );
@@ -125,10 +137,19 @@ test('a way back that it reports can be taken', { tags: ['release'], ...LONG }, 
   withTopology(fixture, 'replication', { image: 'valkey/valkey:9.1', replicas: 0 }, (topology) =>
     keepingData(fixture, topology, async () => {
       for (const image of ['valkey/valkey:9', 'valkey/valkey:9.1']) {
-        const checked = await checkRestart(fixture.monitor, topology.id, { image }, work());
+        const checked = await checkRestart({ monitor: fixture.monitor, operation: work() }, topology.id, {
+          image,
+        });
         expect(checked.canDowngrade).toBe(true);
         expect(
-          (await rollingRestart(fixture.monitor, topology.id, { image }, work(), checked)).restarted,
+          (
+            await rollingRestart(
+              { monitor: fixture.monitor, operation: work() },
+              topology.id,
+              { image },
+              checked,
+            )
+          ).restarted,
         ).toHaveLength(1);
       }
     }),
@@ -139,9 +160,11 @@ test('the old master gets the writes that it could not understand before its res
   withTopology(fixture, 'replication', { replicas: 1, persistence: 'rdb' }, async (topology) => {
     const change = { image: 'redis:8' };
     const canceling = work((step, cancel) => step.endsWith(' is master') && cancel());
-    await expect(rollingRestart(fixture.monitor, topology.id, change, canceling)).rejects.toThrow(Cancelled);
+    await expect(
+      rollingRestart({ monitor: fixture.monitor, operation: canceling }, topology.id, change),
+    ).rejects.toThrow(Cancelled);
     await fixture.run(node(fixture.get(topology.id), isMaster), 'HSETEX', 'k', 'FIELDS', '1', 'f', 'v');
-    await rollingRestart(fixture.monitor, topology.id, change, work());
+    await rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, change);
     expect([...(await readData(dataPorts(topology))).keys()]).toContain('db0 "k"');
   }),
 );

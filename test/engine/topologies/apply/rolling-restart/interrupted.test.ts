@@ -46,7 +46,7 @@ function finishesAfter(
     const containers = await containersOf(fixture, topology);
     await keepingData(fixture, topology, async () => {
       await interrupt(topology.id);
-      await rollingRestart(fixture.monitor, topology.id, change, work());
+      await rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, change);
     });
     expect(versions(fixture.get(topology.id))).toEqual(['valkey 9']);
     expect(await containersOf(fixture, topology)).toEqual(containers);
@@ -100,9 +100,10 @@ test(
         / is master$/,
       ]) {
         const canceling = work((step, cancel) => at.test(step) && cancel());
-        await expect(rollingRestart(fixture.monitor, id, change, canceling), String(at)).rejects.toThrow(
-          Cancelled,
-        );
+        await expect(
+          rollingRestart({ monitor: fixture.monitor, operation: canceling }, id, change),
+          String(at),
+        ).rejects.toThrow(Cancelled);
         expect(await containersOf(fixture, fixture.get(id))).toEqual(containers);
       }
     }),

@@ -24,7 +24,7 @@ async function main(): Promise<void> {
     reach(commands.flat().join(' '));
     return batch.call(this, commands, timeoutMs);
   };
-  await rollingRestart(monitor, id, JSON.parse(change), work(reach));
+  await rollingRestart({ monitor, operation: work(reach) }, id, JSON.parse(change));
   monitor.dispose();
 }
 

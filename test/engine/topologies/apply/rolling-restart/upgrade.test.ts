@@ -34,10 +34,10 @@ function upgrade(
     const containers = await containersOf(fixture, topology);
     const outcome = await keepingData(fixture, topology, async () => {
       const checking = work();
-      const checked = await checkRestart(fixture.monitor, id, change, checking);
+      const checked = await checkRestart({ monitor: fixture.monitor, operation: checking }, id, change);
       expect(checking.steps.filter((step) => step.startsWith('Testing a downgrade'))).toHaveLength(1);
       expect(checked.canDowngrade).toBe(false);
-      const done = await rollingRestart(fixture.monitor, id, change, work(), checked);
+      const done = await rollingRestart({ monitor: fixture.monitor, operation: work() }, id, change, checked);
       expect(done.notes).toEqual(checked.notes);
       return done;
     });
@@ -49,7 +49,7 @@ function upgrade(
     const app = await fixture.monitor.credentials.loginOf(id, 'app');
     for (const one of nodes)
       expect(await refused(fixture.monitor, one, app, ['CLIENT SETINFO lib-name x'])).toEqual([]);
-    expect(await rollingRestart(fixture.monitor, id, change, work())).toEqual({
+    expect(await rollingRestart({ monitor: fixture.monitor, operation: work() }, id, change)).toEqual({
       restarted: [],
       failovers: 0,
       notes: [],

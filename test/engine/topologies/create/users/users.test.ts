@@ -47,7 +47,7 @@ async function login(id: string, user: UserName): Promise<Login> {
 async function assertHealthy(id: string): Promise<void> {
   const t = await fixture.see(id, 'healthy', 25_000, (s) => topologyHealth(s).level === 'ok' && s);
   await watch.expect(id, [], 45_000);
-  const checks = await verifyTopology(fixture.monitor, id, work());
+  const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
   for (const n of t.nodes) {
     const log = JSON.stringify(await fixture.run(n, 'ACL', 'LOG'));
@@ -57,7 +57,10 @@ async function assertHealthy(id: string): Promise<void> {
 }
 
 const add = async (id: string, request: Parameters<typeof prepareAddition>[2]) =>
-  addNodes(fixture.monitor, await prepareAddition(fixture.monitor, id, request), work());
+  addNodes(
+    { monitor: fixture.monitor, operation: work() },
+    await prepareAddition(fixture.monitor, id, request),
+  );
 
 onServers('valkey/valkey:9.1', (image) => {
   test('replication: everyone may do their work and no more, also after a handover and with a replica more', {
@@ -153,7 +156,13 @@ onServers('valkey/valkey:9.1', (image) => {
     const ways = ATOMIC.includes(image) ? (['keyByKey', 'atomic'] as const) : (['keyByKey'] as const);
     for (const method of ways) {
       const moves = [moveOf(master(fixture.get(id), 0), b, firstSlots(master(fixture.get(id), 0), 50))];
-      const result = await moveSlots(fixture.monitor, new MigrationRegistry(), id, moves, { method }, work());
+      const result = await moveSlots(
+        { monitor: fixture.monitor, operation: work() },
+        new MigrationRegistry(),
+        id,
+        moves,
+        { method },
+      );
       expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50, method });
     }
     expect(await harm(fixture, id, 2)).toEqual(UNHARMED);

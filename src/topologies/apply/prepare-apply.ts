@@ -4,6 +4,7 @@ import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { remainingNodes } from '../nodes/node-handle';
 import type { Work } from '../nodes/task';
 import { NotYet, waitUntil } from '../nodes/wait';
@@ -36,7 +37,7 @@ export async function prepareApply(
   request: ApplyRequest,
   earlierPlan?: ApplyPlan,
 ): Promise<ApplyPlan> {
-  const { monitor, operation } = work;
+  const { monitor } = work;
   await monitor.relist();
   const queried = await monitor.query(topologyId, { retry: true });
   const topology = queried.unfinishedChange?.rebalance
@@ -52,7 +53,7 @@ export async function prepareApply(
     );
   const settings = canReuseSettings
     ? earlierPlan.settings
-    : await trySettings(monitor, topology, goal.wanted, directives, operation);
+    : await trySettings({ ...work, topology }, goal.wanted, directives);
   const plan = planApply(await readRunningSettings(monitor, topology, settings), goal, settings);
   const losses = await checkSize(work, plan);
   return {
@@ -63,9 +64,10 @@ export async function prepareApply(
 }
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */
-export function waitForSlotsToSettle(work: Work, topologyId: string): Promise<TopologySnapshot> {
-  const { monitor } = work;
-  const { signal, step } = work.operation;
+export function waitForSlotsToSettle(
+  { monitor, operation: { signal, step } }: Work<ServerAccess>,
+  topologyId: string,
+): Promise<TopologySnapshot> {
   const what = text('Waiting for the servers to finish moving slots');
   const notYet = (reason: string): NotYet => {
     step(what);

@@ -11,8 +11,9 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { selectNode } from '../../core/select-node';
 import { shardFor } from '../nodes/shard-roles';
+import { failedOutcome } from '../operations/activity-entry';
 import { type Proposal, withoutRoutineRemarks } from '../proposal';
-import { failedOutcome, runOperation } from '../run-operation';
+import { runOperation } from '../run-operation';
 import { checkFailover } from './check-readiness';
 import { type FailoverOutcome, type Promotion, stepLines } from './failover-plan';
 import { planFailover } from './plan-failover';
@@ -50,7 +51,7 @@ export const promoteReplica = (
   operation: OperationContext,
 ): Promise<FailoverOutcome> =>
   runWithActivity(app, topology, to, 'forced', operation, (innerOperation) =>
-    runPromotion(app.monitor, topology.id, to.id, method, innerOperation),
+    runPromotion({ monitor: app.monitor, operation: innerOperation }, topology.id, to.id, method),
   );
 
 /**

@@ -22,12 +22,14 @@ import {
   requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/lookup-stalls';
 import { isBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
 import type { Remark } from '../nodes/remark';
 import { isExpectedError } from '../nodes/server-errors';
 import type { Task, Work } from '../nodes/task';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { runLockedStep } from '../operations/locks';
 
 /**
  * Cancels suspended failovers, if the master or a paused sentinel has just come back.
@@ -52,7 +54,7 @@ export async function cancelSuspendedFailovers(task: Task, startedIds: readonly 
       if (!view) return undefined;
       const runCancel = (lockedOperation: OperationContext): Promise<Text> =>
         cancelFailover({ monitor, operation: lockedOperation }, sentinel, view);
-      return await (operation.withLock ? operation.withLock(runCancel) : runCancel(operation));
+      return await runLockedStep(operation, runCancel);
     } catch (error) {
       if (error instanceof LockLost || !isExpectedError(error)) throw error;
       return mayContinueRemark(sentinel, errorMessage(error));
@@ -142,7 +144,7 @@ function waitForSuspendedFailover(
 
 /** @throws Failure, and connection errors */
 async function cancelFailover(
-  work: Work,
+  work: Work<ServerAccess>,
   sentinel: NodeSnapshot,
   { masterName }: SentinelView,
 ): Promise<Text> {

@@ -5,8 +5,9 @@ import {
   isStopped,
   topologyCapabilities,
 } from '../src/core/model/capabilities';
-import { currentStepIndex, isBeingWired } from '../src/core/model/exercise-steps';
+import { currentStepIndex } from '../src/core/model/exercise-steps';
 import { needsRepair } from '../src/core/model/health/topology-health';
+import { isBeingWired } from '../src/core/model/manual-mode';
 import { repairableFindings } from '../src/core/model/rules/rule';
 import { isReadOnly } from '../src/core/model/sources';
 import type { TopologyAction } from '../src/protocol';

@@ -1,5 +1,5 @@
-import { isBeingWired } from '../../src/core/model/exercise-steps';
 import { observedPartitionOf, successorAcrossPartition } from '../../src/core/model/health/sides';
+import { isBeingWired } from '../../src/core/model/manual-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import {
   authoritativeMaster,

@@ -1,10 +1,10 @@
 import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import { containerCapabilities, displayRoleOf, nodeCapabilities } from '../../src/core/model/capabilities';
 import { ownSlots } from '../../src/core/model/cluster-facts';
-import { isBeingWired } from '../../src/core/model/exercise-steps';
 import { formatBytes } from '../../src/core/model/format';
 import { describeNode, describeUnusualState } from '../../src/core/model/health/describe';
 import { containerExitCode } from '../../src/core/model/health/outage';
+import { isBeingWired } from '../../src/core/model/manual-mode';
 import { shortNodeName } from '../../src/core/model/node-names';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';

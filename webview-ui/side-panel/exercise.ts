@@ -1,11 +1,7 @@
 import type { ExerciseStep } from '../../src/core/model/exercise-plan';
 import type { ExerciseProgress } from '../../src/core/model/exercise-progress';
-import {
-  builtInSteps,
-  currentBuiltInStep,
-  currentStepIndex,
-  isBeingWired,
-} from '../../src/core/model/exercise-steps';
+import { builtInSteps, currentBuiltInStep, currentStepIndex } from '../../src/core/model/exercise-steps';
+import { isBeingWired } from '../../src/core/model/manual-mode';
 import { awaitedPhaseOf, exercisePlanOf } from '../../src/learn/exercises/plan-of';
 import { t } from '../l10n';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';

@@ -1,4 +1,4 @@
-import { isBeingWired } from '../../src/core/model/exercise-steps';
+import { isBeingWired } from '../../src/core/model/manual-mode';
 import { localize, t } from '../l10n';
 import { currentDraft } from '../migration/draft';
 import { migrationForm } from '../migration/form';

@@ -1,3 +1,4 @@
+import { withManualMode } from '../../src/core/model/exercise-mode';
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { NextStartSummary } from '../../src/core/model/observed/next-start';
 import type { FailoverCondition } from '../../src/core/model/rules/examination';
@@ -53,7 +54,7 @@ export function applyMessage(state: PageState, message: MessageToPage): PageStat
       const { snapshot, engineName, tls = false, now, history, timeline } = message;
       return {
         kind: 'shown',
-        snapshot: { ...snapshot, spec: undefined },
+        snapshot: withManualMode({ ...snapshot, spec: undefined }),
         engineName,
         tls,
         asOf: now,
@@ -125,7 +126,7 @@ function applyUpdate(snapshot: TopologySnapshot, update: PageUpdate): TopologySn
   const ordered = update.order.map((id) => nodes.get(id));
   const knownNodes = ordered.filter((n) => n !== undefined);
   if (knownNodes.length < ordered.length) return undefined;
-  return {
+  return withManualMode({
     ...snapshot,
     name: update.name,
     shape: update.shape,
@@ -136,7 +137,7 @@ function applyUpdate(snapshot: TopologySnapshot, update: PageUpdate): TopologySn
     exercise: update.exercise,
     runningOperations: update.runningOperations,
     partition: update.partition,
-  };
+  });
 }
 
 /** Fills in the view of the cluster that an update leaves out because it has not changed. */

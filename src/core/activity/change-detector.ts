@@ -1,6 +1,6 @@
 import { isSlow } from '../model/answers/slow-nodes';
 import { describeRoles } from '../model/describe-roles';
-import { isBeingWired } from '../model/exercise-steps';
+import { isBeingWired } from '../model/manual-mode';
 import { mergeSlotRanges, type SlotRange, subtractSlots } from '../model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot, UnreachableAnswer } from '../model/snapshot';
 import { storedEventText } from '../stored/event-texts';
@@ -104,7 +104,7 @@ export class ChangeDetector {
         ...replicationEvents(change),
         ...(snapshot.shape === 'cluster' ? this.#detectClusterChanges(change) : []),
       ];
-      // While a learner connects the nodes, changing roles and a cluster that is down are no failures.
+      // While the user connects the nodes, changing roles and a cluster that is down are no failures.
       if (isBeingWired(snapshot))
         return events.map(({ part: _, ...event }) => ({ ...event, severity: 'info' }));
       return events.map((event) => ({ ...event, happening: 'settling' }));

@@ -1,5 +1,4 @@
 import { ownSlots } from './cluster-facts';
-import { currentStepIndex, hidesFindings, offersSolution } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
 import type { ContainerState, NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
@@ -167,10 +166,6 @@ export type TopologyCapability =
   /** Some of its nodes are partitioned from the others, or were until they stopped. */
   | 'healable'
   | 'startableAll'
-  | 'exercise'
-  /** Its open step can be done for the learner. */
-  | 'exerciseStep'
-  | 'exerciseDone'
   | 'stoppableAll'
   | AdditionCapability
   | 'finishable'
@@ -193,18 +188,15 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (topology.spec && topology.spec.auth !== 'none') allowed.push('secret');
   if (usesTls(topology) && topology.nodes.length > 0) allowed.push('certified');
   if (topology.state === 'complete' && topology.shape === 'cluster' && ofContainers.has('reachable')) {
-    if (!hidesFindings(topology)) allowed.push('movable');
+    if (!topology.manual?.hiddenFindings) allowed.push('movable');
     // No single address leads to the ports of several machines.
     const machines = new Set(topology.nodes.map(({ container }) => container?.machine));
     if (machines.size === 1) allowed.push('announceable');
   }
-  if (openSlots(topology).length > 0 && !hidesFindings(topology)) allowed.push('unfinished');
+  if (openSlots(topology).length > 0 && !topology.manual?.hiddenFindings) allowed.push('unfinished');
   if (ofContainers.has('reachable')) allowed.push(...additionCapabilities(topology));
   if (startableNodes(topology).length > 0) allowed.push('startableAll');
   if (topology.partition ?? topology.unhealed) allowed.push('healable');
-  if (topology.exercise) allowed.push('exercise');
-  if (offersSolution(topology)) allowed.push('exerciseStep');
-  if (topology.exercise && currentStepIndex(topology) === undefined) allowed.push('exerciseDone');
   if (ofContainers.has('stoppable')) allowed.push('stoppableAll');
   return dropRefusedInPartition(allowed, topology);
 }

@@ -6,10 +6,10 @@
 
 import { isLoadingData } from './answers/node-answers';
 import { isStopped } from './capabilities';
-import { currentBuiltInStep, hidesFindings, isBeingWired } from './exercise-steps';
 import { Failure, type FailureAction } from './failure';
 import { describeMissing } from './health/describe-missing';
 import { isExitByStop } from './health/node-health';
+import { isBeingWired, type Obstacle } from './manual-mode';
 import { SLOT_COUNT } from './slot-ranges';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
@@ -50,9 +50,9 @@ export type TopologyAction =
 
 interface Condition {
   /** Returns the message that a topology is in this state, or false if it is not. */
-  readonly describe: (topology: TopologySnapshot) => Text | false | undefined;
-  /** Advice on how to leave this state. */
-  readonly next: Text;
+  readonly describe: (topology: TopologySnapshot) => Text | Obstacle | false | undefined;
+  /** Advice on how to leave this state, unless `describe` returns it with the message. */
+  readonly next?: Text;
   readonly remedy?: FailureAction;
   /** The actions that cannot work in this state. */
   readonly refuses?: readonly TopologyAction[];
@@ -132,11 +132,6 @@ const FINISH_ADVICE = {
 const describeUnfinished = ({ name }: TopologySnapshot): Text =>
   text('{0} exists, but its creation was not finished', name);
 
-const EXERCISE_ADVICE = { next: text('Continue the exercise in VS Code, or end it there.') };
-
-const describeUnconnectedExercise = ({ name }: TopologySnapshot): Text =>
-  text('{0} is an exercise whose nodes are not all connected yet', name);
-
 /** A master that is loading has no role yet, so it counts among the replicas of its shard. */
 export const loadingMasters = (topology: TopologySnapshot): NodeSnapshot[] =>
   topologyStructure(topology)
@@ -147,9 +142,7 @@ const describeLoading = (node: NodeSnapshot | undefined): Text | undefined =>
   node && text('{0} is loading its data', node.name);
 
 const FINDINGS_HIDDEN = {
-  describe: (topology: TopologySnapshot) =>
-    hidesFindings(topology) && text('Findings are hidden in this exercise'),
-  next: text('Look for the cause in the console, or click Show Findings below the step in VS Code.'),
+  describe: ({ manual }: TopologySnapshot) => manual?.hiddenFindings,
   remedy: 'openDashboard',
 } as const;
 
@@ -241,18 +234,13 @@ const CONDITIONS: readonly Condition[] = [
     outlastsRepair: true,
   },
   {
-    describe: (topology) =>
-      isBeingWired(topology) && lacksConnections(topology) && describeUnconnectedExercise(topology),
-    ...EXERCISE_ADVICE,
+    describe: (topology) => isBeingWired(topology) && lacksConnections(topology) && topology.manual?.unwired,
     refuses: ['wait'],
     warns: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY, 'explain', 'verify', 'connect'],
     outlastsRepair: true,
   },
   {
-    describe: (topology) =>
-      currentBuiltInStep(topology) &&
-      text('{0} is an exercise that asks you to write keys yourself', topology.name),
-    ...EXERCISE_ADVICE,
+    describe: ({ manual }) => manual?.noTraffic,
     refuses: ['sendTraffic'],
   },
   {
@@ -330,8 +318,11 @@ function findConditionFailure(
   isRelevant: (condition: Condition) => unknown,
 ): Failure | undefined {
   for (const { describe, next, remedy } of CONDITIONS.filter(isRelevant)) {
-    const what = describe(topology);
-    if (what) return new Failure(what, { next, remedies: remedy ? [remedy] : [], about: topology.id });
+    const description = describe(topology);
+    if (!description) continue;
+    const obstacle = 'what' in description ? description : { what: description, next };
+    const remedies = remedy ? [remedy] : [];
+    return new Failure(obstacle.what, { next: obstacle.next, remedies, about: topology.id });
   }
   return undefined;
 }
@@ -350,9 +341,9 @@ export function assertActionPossible(topology: TopologySnapshot, action: Topolog
   if (refusal) throw refusal;
 }
 
-/** @throws Failure if an exercise hides the findings, whose absence would read as “all is well” */
+/** @throws Failure if the findings are hidden, as their absence would read as “all is well” */
 export function assertFindingsShown(topology: TopologySnapshot): void {
-  if (hidesFindings(topology)) assertActionPossible(topology, 'repair');
+  if (topology.manual?.hiddenFindings) assertActionPossible(topology, 'repair');
 }
 
 /** A warning about a topology's state before an action, with advice. */

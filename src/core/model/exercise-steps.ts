@@ -57,7 +57,7 @@ export const isExperiment = (snapshot: TopologySnapshot): boolean =>
   activeExerciseKind(snapshot) === 'experiment';
 
 /** Whether a learner has yet to connect the nodes. */
-export function isBeingWired(snapshot: TopologySnapshot): boolean {
+export function hasWiringLeft(snapshot: TopologySnapshot): boolean {
   const step = currentBuiltInStep(snapshot);
   return step ? WIRING_STEPS.includes(step) : activeExerciseKind(snapshot) === 'wiring';
 }

@@ -316,8 +316,8 @@ export const requiresClientCertificates = ({ nodes }: Pick<SpecAndNodes, 'nodes'
   nodes.some((node) => node.tls === 'mutual');
 
 /** Whether a topology has the nodes that the user asked for here. Having few of them is then no fault. */
-export const hasChosenNodes = ({ origin, exercise }: TopologySnapshot): boolean =>
-  origin === 'created' && exercise === undefined;
+export const hasChosenNodes = ({ origin, manual }: TopologySnapshot): boolean =>
+  origin === 'created' && manual === undefined;
 
 /** Whether the user gave a cluster's master no replica, or removed the last one. */
 export const hasNoReplicaByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot): boolean =>

@@ -147,8 +147,8 @@ export function mergeWithPreviousAnswer(answer: NodeAnswer, previous: NodeAnswer
 
 function serverKindOf(topology: TopologySnapshot, node: NodeSnapshot): ServerKind {
   if (topology.origin === 'discovered') return { kind: 'unknown' };
-  // A learner may have typed any master name.
-  if (topology.exercise && node.intended === 'sentinel') return { kind: 'unknown' };
+  // In manual mode, the user may have typed any master name.
+  if (topology.manual && node.intended === 'sentinel') return { kind: 'unknown' };
   return node.intended === 'sentinel'
     ? { kind: 'sentinel', masters: [topology.spec ? masterNameOf(topology.spec) : topology.name] }
     : { kind: 'data', cluster: topology.shape === 'cluster' };

@@ -123,7 +123,7 @@ export interface Diagnoser {
   /**
    * Finds all problems of a topology that nobody has been watching. Takes more samples while it is unclear whether a
    * symptom is transient.
-   * @param options `evenIfHidden` is for the checks of an exercise that hides its findings
+   * @param options `evenIfHidden` also returns findings that are hidden from the user
    * @throws Failure, Cancelled
    */
   diagnose(

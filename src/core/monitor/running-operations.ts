@@ -11,7 +11,7 @@ import { type Text, text } from '../model/text';
 const SETTLE_GRACE_MS = 20_000;
 
 const creationOperationOf = (topology: TopologySnapshot): RunningOperation => ({
-  doing: topology.exercise ? text('Starting') : text('Being created'),
+  doing: topology.manual ? text('Starting') : text('Being created'),
   effects: createEffects(topology),
   since: 0,
 });

@@ -1,4 +1,5 @@
 import type { Backup } from '../model/backup';
+import { withManualMode } from '../model/exercise-mode';
 import { type ExerciseProgress, mergeProgress } from '../model/exercise-progress';
 import type { Failure } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
@@ -235,9 +236,9 @@ export class Store {
   #withExercise(topology: TopologySnapshot): TopologySnapshot {
     const record = this.#exercises.get(topology.id);
     if (!record) return topology;
-    return {
+    return withManualMode({
       ...topology,
       exercise: record !== 'ended' && record.shape === topology.shape ? record : undefined,
-    };
+    });
   }
 }

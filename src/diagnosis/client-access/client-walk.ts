@@ -2,8 +2,8 @@ import { hostname } from 'node:os';
 import type { ServerAddress } from '../../core/model/addresses/server-url';
 import { isStopped } from '../../core/model/capabilities';
 import { formatHostPort } from '../../core/model/connection-info';
-import { hidesFindings, isBeingWired } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
+import { isBeingWired } from '../../core/model/manual-mode';
 import type { ClientAccess, ConnectionOutcome } from '../../core/model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -38,7 +38,7 @@ export async function walkAsClient(
   const { origin, state, nodes } = topology;
   if (origin === 'kubernetes' || state !== 'complete' || isStopped(topology) || isBeingWired(topology))
     return undefined;
-  if (hidesFindings(topology)) return undefined;
+  if (topology.manual?.hiddenFindings) return undefined;
   const reachableEntries = entryPointsOf(source, topology);
   const answering = reachableEntries.filter(({ node }) => 'server' in node.answer);
   const seedEntries = reachableEntries.filter(({ isSeed }) => isSeed);

@@ -26,7 +26,6 @@ import { machineStopped, machineUnresponsive, singlePointOfFailure } from './con
 import { MISSING_PARTS_RULES } from './containers/missing-parts';
 import { partitioned } from './containers/partition';
 import { sharedData } from './containers/shared-data';
-import { expectedRuleIdsOf } from './expected-in-exercise';
 import { runnableRules } from './inputs';
 import * as readinessRules from './outlook/failover-readiness';
 import { podNotChecked, podNotReady, podNotRunning, podsUnhealthy } from './pods/pods';
@@ -243,7 +242,7 @@ export function evaluateRules(
   const firstSeen = new Map<string, number>();
   const findings: Finding[] = [];
   const dueIds = new Set<string>();
-  const expectedRuleIds = expectedRuleIdsOf(snapshot);
+  const expectedRuleIds = snapshot.manual?.expectedRuleIds ?? [];
   for (const rule of runnableRules(applicableRules(rules, snapshot), snapshot)) {
     if (expectedRuleIds.includes(rule.id)) continue;
     for (const match of rule.find(snapshot)) {

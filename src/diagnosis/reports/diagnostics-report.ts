@@ -7,7 +7,6 @@ import {
   rowsPart,
   type SectionPart,
 } from '../../core/document';
-import { hidesFindings } from '../../core/model/exercise-steps';
 import { describeNode, describeShape } from '../../core/model/health/describe';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
 import {
@@ -61,9 +60,7 @@ export function diagnosticsReport(
   const notChecked = describeGaps(context.gaps ?? []);
   const { sentence } = diagnosedHealth(snapshot, findings);
   const failingLocation = findFailingLocation(context.access, context.client);
-  const noFindingsText = hidesFindings(snapshot)
-    ? text('Findings are hidden in this exercise')
-    : text('Nothing found.');
+  const noFindingsText = snapshot.manual?.hiddenFindings?.what ?? text('Nothing found.');
   const document: ReportDocument = {
     heading: snapshot.name,
     lead: [

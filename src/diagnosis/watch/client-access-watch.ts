@@ -7,10 +7,9 @@ import type { TopologySource } from '../../core/monitor/roles';
 const RECHECK_INTERVAL_MS = 30_000;
 
 /** A key that changes with everything that decides where clients are sent. */
-const routingKeyOf = ({ nodes, exercise }: TopologySnapshot): string =>
+const routingKeyOf = ({ nodes, manual }: TopologySnapshot): string =>
   JSON.stringify([
-    exercise?.done,
-    exercise?.notes?.length,
+    manual?.progressKey,
     nodes.map(({ answer, container, evidence }) => [
       container?.publishedPort,
       evidence?.settings,

@@ -1,6 +1,6 @@
 import { announcedClientLocation } from '../../core/model/connection-info';
-import { isBeingWired } from '../../core/model/exercise-steps';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
+import { isBeingWired } from '../../core/model/manual-mode';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type ClusterSpec, convertToShape, defaultSpec, type Spec } from '../../core/model/spec';
 import { topologyStructure, usesTls } from '../../core/model/topology';

@@ -5,7 +5,7 @@ import { hasContainer } from '../../core/model/topology';
 import { ALLOW_PLAIN_BUS, protectsBus } from '../server-config/cluster-bus';
 
 /**
- * The commands that create the unconnected containers of an exercise, with the same names and addresses. They need no
+ * The commands that create the containers of a topology, unconnected, with the same names and addresses. They need no
  * files, and use only double quotes, which Bash, PowerShell and cmd all take.
  * @param subnet undefined if it is not known, in which case Docker chooses the addresses
  */

@@ -1,6 +1,6 @@
 import { ownSlots } from '../../core/model/cluster-facts';
-import { isBeingWired } from '../../core/model/exercise-steps';
 import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { isBeingWired } from '../../core/model/manual-mode';
 import { quoteConfigArg } from '../../core/model/quoting';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';

@@ -22,8 +22,8 @@ export interface StartAction {
   readonly comesBack?: boolean;
   /** Sentinels or other masters start too. */
   readonly startsVoters?: boolean;
-  /** In an exercise or a drill, users are meant to watch the sentinels demote a master that has crashed. */
-  readonly isLesson?: boolean;
+  /** In manual mode or a drill, users are meant to watch the sentinels demote a master that has crashed. */
+  readonly isUnassisted?: boolean;
   /**
    * Set if the start ends a partition, with the nodes whose present data is in a backup already. Each side may have writes of
    * its own, so a copy that has to give way is backed up, and no start is refused for it.

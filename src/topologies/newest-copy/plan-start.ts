@@ -205,7 +205,7 @@ class StartPlanner {
   /** For a node that would start as a second master. Writes that it accepts until somebody demotes it are lost. */
   #shouldFollow(member: ShardMember, master: ShardMember): boolean {
     const isOutdated = member.copy.kind === 'stale' || member.exit === 'unknown' || !isRunningMaster(master);
-    if (electsReplicas(this.shard)) return !this.action.isLesson || isOutdated || member.exit === 'clean';
+    if (electsReplicas(this.shard)) return !this.action.isUnassisted || isOutdated || member.exit === 'clean';
     // The user has promoted another node in its place.
     if (member.isGivenUp && isRunningMaster(master)) return true;
     // Say a server has no config file, and the user's command line starts it as a master beside the running one.

@@ -194,9 +194,9 @@ export class ShardReader {
   }
 
   #toShard(): ShardState {
-    const { origin, nodes, exercise } = this.topology;
-    // The sentinels of an exercise may not monitor anything yet.
-    const shape = exercise && this.shard.namedMasterId === undefined ? 'replication' : this.topology.shape;
+    const { origin, nodes, manual } = this.topology;
+    // Sentinels that the user wires by hand may not monitor anything yet.
+    const shape = manual && this.shard.namedMasterId === undefined ? 'replication' : this.topology.shape;
     const hasZeroPriority = ({ id }: ShardMember): number =>
       Number(this.#infos.get(id)?.get('slave_priority') === '0');
     // Of equal copies, the first is promoted.
@@ -210,7 +210,7 @@ export class ShardReader {
       answers: this.#answers,
       isWatched:
         shape !== 'replication' && nodes.some((node) => hasProcess(node) && !this.#members.has(node.id)),
-      savesRoles: shape === 'cluster' || (origin === 'created' && !exercise),
+      savesRoles: shape === 'cluster' || (origin === 'created' && !manual),
     };
   }
 

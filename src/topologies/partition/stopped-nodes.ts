@@ -153,8 +153,8 @@ const WRITABLE_TIMEOUT_MS = 30_000;
 
 /** @returns a remark if some data has no master that accepts writes by then @throws Failure, Cancelled */
 export async function waitUntilWritable({ monitor, topology, operation }: Task): Promise<Text[]> {
-  // The nodes of an exercise may not be connected yet.
-  if (topology.exercise) return [];
+  // Nodes that the user wires by hand may not be connected yet.
+  if (topology.manual) return [];
   const isWritable = (currentTopology: TopologySnapshot): boolean =>
     !outageOf(currentTopology) && !mastersOf(currentTopology).some(reportsClusterDown);
   const pollOptions = { timeoutMs: WRITABLE_TIMEOUT_MS, everyMs: 100, signal: operation.signal };

@@ -35,9 +35,9 @@ export async function createReplicaWaits(work: Work, nodeIds: readonly string[])
   const { monitor } = work;
   const isChosen = ({ id }: NodeSnapshot): boolean => nodeIds.includes(id);
   const shards: { readonly ids: string[]; readonly working: NodeSnapshot[] }[] = [];
-  for (const { id, nodes, exercise } of monitor.store.topologies) {
-    // An exercise is about what the servers do by themselves.
-    if (exercise || !nodes.some(isChosen)) continue;
+  for (const { id, nodes, manual } of monitor.store.topologies) {
+    // In manual mode, the user wants to see what the servers do by themselves.
+    if (manual || !nodes.some(isChosen)) continue;
     const affected = nodeIdsInSameContainers(monitor, nodes.filter(isChosen));
     for (const { nodes: shardNodes } of shardsOf(await monitor.query(id), affected)) {
       const hasMaster = shardNodes.some((node) => observedRole(node) === 'master');

@@ -99,7 +99,7 @@ export async function createOrStart(
         resumeSentinels(monitor, existingTopology.id, lockedOperation),
       )),
     );
-  if (existingTopology.exercise) assertActionPossible(await monitor.query(existingTopology.id), 'wait');
+  if (existingTopology.manual) assertActionPossible(await monitor.query(existingTopology.id), 'wait');
   await refuseWhileRestoring(monitor, existingTopology);
   operation.step(text('Waiting until {0} is ready', existingTopology.name));
   await waitUntilVerified(monitor, existingTopology.id, READY_TIMEOUT_MS, operation);
@@ -168,7 +168,7 @@ export async function finishCreation(
   await startNodes(monitor, stoppedIds, operation);
   const topology = requireExisting(monitor.store.get(topologyId));
   const nodes = await nodeHandles(monitor, topology);
-  if (topology.exercise) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
+  if (topology.manual) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
   else {
     operation.step(text('Connecting {0} nodes', nodes.length));
     const login = await monitor.credentials.loginOf(topologyId, 'sentinel');

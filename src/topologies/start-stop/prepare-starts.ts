@@ -43,7 +43,7 @@ export async function planStarts(
   if (topology.state === 'incomplete' || topology.state === 'creating') return [];
   const shards = await findShards(monitor, topology);
   const acceptsLoss = isFault === true || operation.acceptLoss === true;
-  const isLesson = isFault === true || Boolean(topology.exercise);
+  const isUnassisted = isFault === true || Boolean(topology.manual);
   const plans = shards.flatMap((shard) => {
     const isVoter = (id: string): boolean =>
       shards.some((other) => other !== shard && other.namedMasterId === id);
@@ -60,7 +60,7 @@ export async function planStarts(
       acceptsLoss,
       comesBack,
       startsVoters,
-      isLesson,
+      isUnassisted,
       afterPartition,
     } as const;
     const pendingPlan = reader.plan(action, { unsaved });

@@ -82,15 +82,15 @@ export class TopologyStarter implements Task {
   ) {
     this.#startingNodes = topology.nodes.filter(({ id }) => nodeIds.includes(id));
     this.#hasRecords = records.length > 0;
-    const isGuarded = topology.shape === 'sentinel' && !this.#isExerciseOrDrill;
+    const isGuarded = topology.shape === 'sentinel' && !this.#isUnassisted;
     this.#sentinelGuard = new SentinelGuard({ monitor, topology, operation }, isGuarded ? nodeIds : []);
     this.#gate = new ClientGate(monitor, topology, this.#startingNodes);
     this.#blocks = new WriteBlocks({ monitor, operation });
   }
 
-  /** Exercises and drills are about what the servers do by themselves. */
-  get #isExerciseOrDrill(): boolean {
-    return Boolean(this.topology.exercise || this.options.isFault);
+  /** In manual mode and in drills, the user wants to see what the servers do by themselves. */
+  get #isUnassisted(): boolean {
+    return Boolean(this.topology.manual || this.options.isFault);
   }
 
   get #steps(): ShardStep[] {
@@ -139,7 +139,7 @@ export class TopologyStarter implements Task {
   async #findElectableReplicas(): Promise<NodeSnapshot[]> {
     if (
       this.topology.shape !== 'cluster' ||
-      this.#isExerciseOrDrill ||
+      this.#isUnassisted ||
       !this.#startingNodes.some(isPausedOrCutOff)
     )
       return [];
@@ -157,14 +157,14 @@ export class TopologyStarter implements Task {
   async plan(): Promise<void> {
     const { monitor, operation, options } = this;
     await this.#sentinelGuard.beforePlan();
-    if (this.topology.shape === 'cluster' && !this.#isExerciseOrDrill)
+    if (this.topology.shape === 'cluster' && !this.#isUnassisted)
       await waitForClusterElection(this, this.nodeIds);
     for (const replica of operation.withLock ? [] : await this.#findElectableReplicas()) {
       await operation.proveLock?.();
       this.#hasRecords = true;
       await holdReplica(monitor, this.topology, replica);
     }
-    for (const replacedMaster of this.#isExerciseOrDrill
+    for (const replacedMaster of this.#isUnassisted
       ? []
       : await findMastersReplacedWhilePaused(this, this.nodeIds)) {
       this.#remarks.push(...(await endReplacedMaster(replacedMaster)));
@@ -191,7 +191,7 @@ export class TopologyStarter implements Task {
     const { monitor, operation } = this;
     await this.#gate.prepare();
     const task = { monitor, topology: monitor.store.get(this.topology.id) ?? this.topology, operation };
-    if (!this.#isExerciseOrDrill && !this.options.comesBack)
+    if (!this.#isUnassisted && !this.options.comesBack)
       this.#remarks.push(...(await backUpStrandedKeys(task, this.#startingNodes)));
     for (const { reader, steps } of this.options.isFault ? [] : this.#plans) {
       const { topology } = reader;
@@ -200,7 +200,7 @@ export class TopologyStarter implements Task {
         kind === 'backUp' &&
         isPaused(reader.node(node)) &&
         reader.member(node).follows === undefined &&
-        !topology.exercise &&
+        !topology.manual &&
         stepsOfKind(steps, 'follow').some((step) => step.node === node);
       this.#backUpLaterIds.push(...steps.filter(canWait).map(({ node }) => node));
       const immediateSteps = steps.filter((step) => !canWait(step));
@@ -231,7 +231,7 @@ export class TopologyStarter implements Task {
       ...stepsOfKind(this.#steps, 'promote'),
     ])
       this.#runAfterStart(node, async () => (await monitor.connectionTo(node)).run(['PING']));
-    if (this.topology.shape === 'cluster' && !this.#isExerciseOrDrill)
+    if (this.topology.shape === 'cluster' && !this.#isUnassisted)
       for (const { reader } of this.#plans)
         for (const node of reader.shard.nodes) {
           const isMaster = reader.judgedInfoOf(node.id)?.get('role') === 'master';
@@ -247,7 +247,7 @@ export class TopologyStarter implements Task {
   /** Runs when only the masters that come first have started. @throws LossRefused, Failure, Cancelled */
   async settleRoles(): Promise<void> {
     const { monitor, operation } = this;
-    const { exercise } = this.topology;
+    const { manual } = this.topology;
     for (const { reader, steps } of this.#plans) {
       let elected: NodeSnapshot | undefined;
       for (const step of steps) {
@@ -265,8 +265,8 @@ export class TopologyStarter implements Task {
             : text('{0} lost data that its replicas still have, so {1} is now master', ...names);
           if (stepsOfKind(steps, 'handOver').length === 0) this.#remarks.push({ node: oldMaster.id, what });
         } else if (step.kind === 'follow') {
-          // An exercise is about what the servers do by themselves.
-          if (exercise && !elected) continue;
+          // In manual mode, the user wants to see what the servers do by themselves.
+          if (manual && !elected) continue;
           const backupFacts = {
             judged: reader.judgedInfoOf(node.id),
             needsBackup: this.#backUpLaterIds.includes(node.id),
@@ -275,7 +275,7 @@ export class TopologyStarter implements Task {
           const actions = await prepareToFollow(followTask, elected ?? reader.node(step.other));
           this.#afterStart.unshift(...actions);
           if (actions.length > 0) this.demotedIds.push(node.id);
-        } else if (step.kind === 'secondMaster' && (!exercise || hasProcess(reader.node(step.other)))) {
+        } else if (step.kind === 'secondMaster' && (!manual || hasProcess(reader.node(step.other)))) {
           const what = text(
             '{0} is now a second master in addition to {1}. Compare their data, and make one a replica of the other (REPLICAOF). That replaces its data, so save a copy first.',
             node.name,
@@ -384,7 +384,7 @@ export class TopologyStarter implements Task {
         this.#remarks.push({ node: other, what });
       }
     const wasAbsent = dataNodes({ ...topology, nodes: this.#startingNodes }).some(isPausedOrCutOff);
-    if (topology.shape !== 'cluster' && !this.#isExerciseOrDrill && wasAbsent) {
+    if (topology.shape !== 'cluster' && !this.#isUnassisted && wasAbsent) {
       const task = await this.#withFreshSnapshot({ retry: true });
       for (const node of task.topology.nodes)
         if (nodeIds.includes(node.id)) await leaveOldMaster({ ...task, node });
@@ -431,12 +431,7 @@ export class TopologyStarter implements Task {
     const { nodes, shape } = this.topology;
     const isSentinel = ({ intended }: NodeSnapshot): boolean => intended === 'sentinel';
     const upNodes = nodes.filter(hasProcess);
-    if (
-      shape !== 'sentinel' ||
-      this.#isExerciseOrDrill ||
-      !upNodes.some(isSentinel) ||
-      upNodes.every(isSentinel)
-    )
+    if (shape !== 'sentinel' || this.#isUnassisted || !upNodes.some(isSentinel) || upNodes.every(isSentinel))
       return [];
     return this.#startingNodes.filter((node) => !isSentinel(node) || hasProcess(node));
   }

@@ -99,9 +99,7 @@ export function creationWarnings(
 /** Plans the removal of a topology with its data. @throws Failure if it was created elsewhere */
 export function proposeTopologyRemoval(app: Application, topology: TopologySnapshot): Proposal<void> {
   assertRemovable(topology);
-  const remarks = topology.exercise
-    ? [text('Your furthest attempt at this exercise is kept for the report.')]
-    : [];
+  const remarks = topology.manual ? [topology.manual.removalRemark] : [];
   return {
     title: text('Remove {0}?', topology.name),
     remarks,

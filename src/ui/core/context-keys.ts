@@ -8,7 +8,7 @@ import {
   type EngineConnectionProblem,
   WindowsContainersFailure,
 } from '../../core/docker/engine-errors';
-import { displayRoleOf, nodeCapabilities, topologyCapabilities } from '../../core/model/capabilities';
+import { displayRoleOf, nodeCapabilities } from '../../core/model/capabilities';
 import { hidesFindings } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
@@ -18,6 +18,7 @@ import type { EngineStatus } from '../../core/monitor/store';
 import type { EngineSessions } from '../../core/sessions/engine-sessions';
 import { addressMonitorOf } from '../../diagnosis/watch/address-monitor';
 import { isTopologyFile, TOPOLOGY_FILE_GLOB } from '../../topologies/topology-file/topology-file-name';
+import { editorCapabilities } from './editor-capabilities';
 
 /**
  * Delay after the first of several changes before the context keys are recomputed, ms: nodes may answer many times a
@@ -86,7 +87,7 @@ export function currentCapabilities(
     .filter(({ engine }) => engine.kind === 'ready');
   const topologies = stores.flatMap((store) => store.topologies);
   return new Set([
-    ...topologies.flatMap(topologyCapabilities),
+    ...topologies.flatMap(editorCapabilities),
     ...topologies.flatMap((topology) =>
       topology.nodes.flatMap((node) => nodeCapabilities(displayRoleOf(node), node, topology)),
     ),

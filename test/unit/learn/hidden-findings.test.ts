@@ -3,6 +3,7 @@ import { statusLines } from '../../../src/cli/diagnosis/status-lines';
 import type { Application } from '../../../src/core/application';
 import { topologyCapabilities } from '../../../src/core/model/capabilities';
 import { refusalOf } from '../../../src/core/model/conditions';
+import { withManualMode } from '../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../src/core/model/failure';
 import { silentLog } from '../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
@@ -24,7 +25,9 @@ import { type Happened, inExercise } from '../../page/snapshots/exercise';
 const ASKED: Happened = { kind: 'help', step: 0, help: 'findings' };
 
 const repairOf = (broken: typeof movingSlots, ...happened: Happened[]): TopologySnapshot =>
-  inExercise({ ...broken(), spec: undefined }, requireExisting(COURSE['slot-not-served']), ...happened);
+  withManualMode(
+    inExercise({ ...broken(), spec: undefined }, requireExisting(COURSE['slot-not-served']), ...happened),
+  );
 
 /** The diagnostics of a cluster with a gap in its slots, which a learner is looking at. */
 function lookedAt() {

@@ -1,7 +1,6 @@
 import { type PeerReport, peerReportOn } from '../answers/peer-reports';
 import { clientRefusalReason } from '../answers/refusals';
 import { clusterViewOf, ownSlots } from '../cluster-facts';
-import { describeExerciseProgress } from '../exercise-steps';
 import { formatBytes, formatCount } from '../format';
 import type { Finding } from '../rules/rule';
 import { countRoles, type RoleCounts } from '../sizes';
@@ -115,12 +114,12 @@ export function describeTopologyInRow(
   operationTitle?: Text,
 ): Text {
   if (level === 'ok') return text('{0} · {1} nodes', SHAPE_NAMES[snapshot.shape], snapshot.nodes.length);
-  if (snapshot.state === 'creating' && !(operationTitle && snapshot.exercise)) return text('being created');
+  if (snapshot.state === 'creating' && !(operationTitle && snapshot.manual)) return text('being created');
   if (operationTitle) return shortOperationTitle(operationTitle, snapshot.name);
   if (snapshot.state !== 'complete') return text('incomplete');
   if (level === 'off') return text('stopped');
   if (level === 'pending' && snapshot.nodes.some((node) => node.isSlow)) return text('slow to reply');
-  if (level === 'pending') return describeExerciseProgress(snapshot) ?? text('not checked yet');
+  if (level === 'pending') return snapshot.manual?.progress ?? text('not checked yet');
   const split = observedPartitionOf(snapshot);
   if (split) return split.rivals.length > 0 ? text('split brain') : text('partitioned');
   const outage = displayOutage(snapshot);

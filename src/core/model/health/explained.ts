@@ -1,5 +1,5 @@
 import { clientRefusalReason, writeErrorCode } from '../answers/refusals';
-import { isBeingWired } from '../exercise-steps';
+import { isBeingWired } from '../manual-mode';
 import type { Finding } from '../rules/rule';
 import type { RuleId } from '../rules/rule-id';
 import { mergeSlotRanges, subtractSlots } from '../slot-ranges';

@@ -1,8 +1,8 @@
 import { peerReportOn } from '../answers/peer-reports';
 import { clientRefusalReason, writeErrorCode } from '../answers/refusals';
 import { knowsPeer } from '../cluster-facts';
-import { hidesFindings, isBeingWired } from '../exercise-steps';
 import { formatBytes, formatDuration } from '../format';
+import { isBeingWired } from '../manual-mode';
 import { shortNameList } from '../node-names';
 import { shortPodStatus } from '../observed/pod-facts';
 import type {
@@ -188,7 +188,7 @@ function reportedHealth(node: NodeSnapshot, why: Text, snapshot: TopologySnapsho
 export const isMerelyUnasked = (node: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
   node.answer.kind === 'notAsked' && nodeHealth(node, snapshot).level === 'pending';
 
-/** How far a learner has got with a cluster node. */
+/** How far the user has got with a cluster node. */
 function describeJoinProgress(node: NodeSnapshot, { nodes }: TopologySnapshot): Text {
   const others = nodes.filter((other) => other.id !== node.id);
   const known = others.filter((other) => knowsPeer(node, other)).length;
@@ -320,7 +320,7 @@ function sentinelHealth(answer: SentinelAnswer, snapshot: TopologySnapshot): Hea
     return createHealth('warning', text('reports a different master: {0}', name));
   }
   if (view.failoverState) return createHealth('warning', describeFailoverState(view.failoverState));
-  const showsQuorum = !answer.refused && !hidesFindings(snapshot);
+  const showsQuorum = !answer.refused && !snapshot.manual?.hiddenFindings;
   if (showsQuorum && !view.quorumVerdict.startsWith('OK'))
     return createHealth('error', text('{0}', view.quorumVerdict));
   if (view.flags.includes('o_down')) return createHealth('warning', text('master is down, others agree'));

@@ -1,8 +1,8 @@
 import { isUnchecked } from '../answers/peer-reports';
 import { clientRefusalReason, deniesUsAccess } from '../answers/refusals';
 import { clusterViewOf, isMasterReportedByPeer, reportsClusterDown, selfPeer } from '../cluster-facts';
-import { isBeingWired } from '../exercise-steps';
 import { formatDuration } from '../format';
+import { isBeingWired } from '../manual-mode';
 import { shortPodStatus } from '../observed/pod-facts';
 import { isMajority } from '../sizes';
 import { formatSlots } from '../slot-ranges';

@@ -1,4 +1,4 @@
-import { isBeingWired } from '../exercise-steps';
+import { isBeingWired } from '../manual-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import {
   masterOf,
@@ -63,7 +63,7 @@ export function isOrphanedReplica(node: NodeSnapshot, snapshot: TopologySnapshot
   if (snapshot.shape === 'cluster' || observedRole(node) !== 'replica' || rootMaster(node, snapshot))
     return false;
   const top = snapshot.nodes.reduce((at) => masterOf(at, snapshot) ?? at, node);
-  // Outside an exercise, replies from the middle of a failover can look like a loop.
+  // Once the nodes are wired, replies from the middle of a failover can look like a loop.
   return masterOf(top, snapshot) === top || (isBeingWired(snapshot) && observedRole(top) !== undefined);
 }
 

@@ -1,6 +1,6 @@
 import { deniesUsAccess, writeErrorCode } from '../answers/refusals';
 import { isMasterReportedByPeer, ownSlots, reportsClusterDown, slotsReportedByPeer } from '../cluster-facts';
-import { describeExerciseProgress, isBeingWired } from '../exercise-steps';
+import { isBeingWired } from '../manual-mode';
 import { shortNameList } from '../node-names';
 import { mayNodeRunOutsideEngine } from '../rules/address-kind';
 import { type Finding, repairableFindings, rootCausesIn } from '../rules/rule';
@@ -115,9 +115,9 @@ function healthOfCheckedNodes(snapshot: TopologySnapshot): Health {
     return createHealth(level, joinTexts([describePartition(partition), ...texts], '; '));
   }
   const baseHealth = baseHealthOf(snapshot);
-  const progress = describeExerciseProgress(snapshot);
+  const progress = snapshot.manual?.progress;
   if (progress && (baseHealth.level === 'ok' || (isBeingWired(snapshot) && baseHealth.level !== 'off')))
-    return exerciseHealth(snapshot, progress);
+    return workInProgressHealth(snapshot, progress);
   const rejectsWrites = mastersOf(snapshot).some(
     ({ answer }) => 'server' in answer && writeErrorCode(answer.server),
   );
@@ -128,8 +128,8 @@ function healthOfCheckedNodes(snapshot: TopologySnapshot): Health {
     : baseHealth;
 }
 
-/** An unfinished exercise is neither healthy nor broken. Mistakes in it are left to the findings. */
-function exerciseHealth(snapshot: TopologySnapshot, progress: Text): Health {
+/** A topology on which the user is still at work is neither healthy nor broken. Mistakes in it are left to the findings. */
+function workInProgressHealth(snapshot: TopologySnapshot, progress: Text): Health {
   const { level, texts } = summarizeNodeProblems(snapshot.nodes.filter(isNotResponding), snapshot);
   return createHealth(worseLevel('pending', level), joinTexts([progress, ...texts], '; '));
 }

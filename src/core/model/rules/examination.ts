@@ -5,7 +5,7 @@ import type { RuleId } from './rule-id';
 
 /** Something that could not be checked. */
 export interface CheckGap {
-  /** `findings`: an exercise hides all of them. */
+  /** `findings`: all of them are hidden from the user. */
   readonly input: RuleInput | 'findings';
   /** Says what could not be checked, and why. */
   readonly reason: Text;

@@ -1,7 +1,7 @@
 import { changedSecretOf } from '../../../core/model/answers/refusals';
-import { isBeingWired } from '../../../core/model/exercise-steps';
 import { isBeingChecked } from '../../../core/model/health/node-health';
 import { observedPartitionOf } from '../../../core/model/health/sides';
+import { isBeingWired } from '../../../core/model/manual-mode';
 import type { FailoverCondition } from '../../../core/model/rules/examination';
 import type { Finding } from '../../../core/model/rules/rule';
 import { SLOT_COUNT } from '../../../core/model/slot-ranges';

@@ -1,4 +1,3 @@
-import { currentStepIndex } from '../../../core/model/exercise-steps';
 import { nodeHealth } from '../../../core/model/health/node-health';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import { isOwnersChoice } from '../../../core/model/rules/owners-choice';
@@ -52,7 +51,7 @@ export function recheckAfterRepair(
       : text('{0} could not be checked: {1}', name, nodeHealth(node, examined).sentence);
   });
   const { level, sentence } = topologyHealth(examined);
-  const isHealthy = level === 'ok' || (level === 'pending' && currentStepIndex(examined) !== undefined);
+  const isHealthy = level === 'ok' || (level === 'pending' && examined.manual?.progress !== undefined);
   if (remaining.length + unchecked.length === 0 && !isHealthy) unchecked.push(sentence);
   const advice = findings.filter((finding) => !remaining.includes(finding));
   return {

@@ -345,9 +345,9 @@ export const linkToLoopback = defineRule({
     const { link, masterHost, masterPort } = replication;
     const master =
       onlyMaster(snapshot) ??
-      (snapshot.exercise && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
-    // On the built-in engine such a link works, but a learner would take home an address that fails elsewhere.
-    if (!master || (link === 'up' && !snapshot.exercise) || masterPort === node.port) return undefined;
+      (snapshot.manual && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
+    // On the built-in engine such a link works, but a user who wires by hand would take home an address that fails elsewhere.
+    if (!master || (link === 'up' && !snapshot.manual) || masterPort === node.port) return undefined;
     if (!leadsToOwnContainer(masterHost, node, master) || findNodeAt(snapshot, masterHost, masterPort))
       return undefined;
     const address = `${masterHost}:${masterPort}`;

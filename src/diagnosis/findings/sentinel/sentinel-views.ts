@@ -1,5 +1,4 @@
 import { isIpAddress } from '../../../core/model/addresses/addresses';
-import { EXERCISE_MASTER_NAME } from '../../../core/model/exercise-steps';
 import { joinNames } from '../../../core/model/node-names';
 import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence';
 import {
@@ -211,8 +210,9 @@ export const namesDiffer = defineRule({
       node,
       names: (monitoredMastersOf(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)).sort(),
     }));
-    if (snapshot.exercise)
-      return namesBySentinel.flatMap(({ node, names }) => matchMistypedNames(node, names));
+    const { manual } = snapshot;
+    if (manual)
+      return namesBySentinel.flatMap(({ node, names }) => matchMistypedNames(node, names, manual.masterName));
     const nameLists = new Set(
       namesBySentinel.filter((s) => s.names.length > 0).map((s) => s.names.join(', ')),
     );
@@ -233,18 +233,13 @@ export const namesDiffer = defineRule({
   },
 });
 
-/** In an exercise the right name is known, so even the first sentinel can be wrong. */
-const matchMistypedNames = (node: NodeSnapshot, names: readonly string[]): MatchDraft[] =>
+/** In manual mode the right name is known, so even the first sentinel can be wrong. */
+const matchMistypedNames = (node: NodeSnapshot, names: readonly string[], rightName: string): MatchDraft[] =>
   names
-    .filter((name) => name !== EXERCISE_MASTER_NAME)
+    .filter((name) => name !== rightName)
     .map((name) => ({
       about: `${node.id}/${name}`,
-      what: text(
-        '{0} monitors the master under the name “{1}” instead of “{2}”',
-        node.name,
-        name,
-        EXERCISE_MASTER_NAME,
-      ),
+      what: text('{0} monitors the master under the name “{1}” instead of “{2}”', node.name, name, rightName),
       why: text(
         'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
       ),
@@ -253,7 +248,7 @@ const matchMistypedNames = (node: NodeSnapshot, names: readonly string[]): Match
       remedy: text(
         'Run “SENTINEL REMOVE {0}” on this sentinel, then make it monitor the master under the name “{1}”.',
         name,
-        EXERCISE_MASTER_NAME,
+        rightName,
       ),
       explains: [SYMPTOMS_OF_MISSING_SENTINELS],
     }));

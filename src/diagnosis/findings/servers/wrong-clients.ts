@@ -56,7 +56,7 @@ export const wrongClients = defineRule({
   id: 'wrong-clients',
   summary: 'Clients were refused because they took a server for a cluster node, a master or a single server',
   severities: ['info'],
-  // In our own topologies, the console and the exercises invite such mistakes.
+  // In our own topologies, the console invites such mistakes.
   find: ({ origin, nodes }) =>
     (origin === 'created' ? [] : CLIENT_MISTAKES).flatMap(
       ({ kind, error, stillApplies, what, advice }): MatchDraft | [] => {

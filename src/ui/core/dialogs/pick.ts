@@ -4,8 +4,6 @@ import {
   containerCapabilities,
   type DiscoveredCapability,
   discoveredCapabilities,
-  type TopologyCapability,
-  topologyCapabilities,
 } from '../../../core/model/capabilities';
 import { Cancelled, Failure, requireExisting } from '../../../core/model/failure';
 import { describeMembers, describeNode } from '../../../core/model/health/describe';
@@ -18,6 +16,7 @@ import { allTopologies, ensureListed, type TopologyOnEngine } from '../../../cor
 import type { SelectedNode } from '../../../topologies/node-actions/node-actions';
 import type { CommandContext } from '../command-context';
 import { engineName } from '../context-keys';
+import { type EditorCapability, editorCapabilities } from '../editor-capabilities';
 import { localize, t } from '../localize';
 import { isSelectedInTree, selectedFirst, selectedRow } from '../tree/selection';
 import { pickUnlessSingle, quickPick, quickPickMany } from './quick-pick';
@@ -45,7 +44,7 @@ export async function pickTopology(
   baseContext: CommandContext,
   args: readonly unknown[],
   prompt: Text,
-  capability: TopologyCapability,
+  capability: EditorCapability,
 ): Promise<PickedTopology> {
   assertOnEngine(baseContext, args);
   const topology = await chooseTopology(baseContext, args, prompt, capability, []);
@@ -78,7 +77,7 @@ async function chooseTopology(
   { monitor }: CommandContext,
   args: readonly unknown[],
   prompt: Text,
-  capability: TopologyCapability,
+  capability: EditorCapability,
   addressTopologies: readonly TopologySnapshot[],
 ): Promise<TopologySnapshot> {
   const [id] = args;
@@ -96,7 +95,7 @@ async function chooseTopology(
     ...addressTopologies.map((topology) => ({ topology, on: undefined })),
   ];
   const candidates = selectedFirst(
-    topologies.filter(({ topology }) => topologyCapabilities(topology).includes(capability)),
+    topologies.filter(({ topology }) => editorCapabilities(topology).includes(capability)),
     ({ topology }) => isSelectedInTree(topology.id),
   );
   if (candidates.length === 0) throw new Failure(text('No topology is available for this command.'));
@@ -114,7 +113,7 @@ async function chooseTopology(
   const mustAsk =
     capability === 'stoppableAll' ||
     allTopologies(monitor).some(
-      ({ topology }) => isSelectedInTree(topology.id) && !topologyCapabilities(topology).includes(capability),
+      ({ topology }) => isSelectedInTree(topology.id) && !editorCapabilities(topology).includes(capability),
     );
   const picked = await (mustAsk ? quickPick : pickUnlessSingle)(items, {
     placeHolder: localize(prompt),

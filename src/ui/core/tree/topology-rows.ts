@@ -3,7 +3,6 @@ import {
   discoveredCapabilities,
   isStopped,
   nodeCapabilities,
-  topologyCapabilities,
 } from '../../../core/model/capabilities';
 import { ownSlots } from '../../../core/model/cluster-facts';
 import { currentStepIndex } from '../../../core/model/exercise-steps';
@@ -52,6 +51,7 @@ import {
 } from '../../../core/model/topology';
 import { temporaryLabel, temporaryWarning } from '../../../topologies/runs/temporary';
 import type { CommandId } from '../../command-ids';
+import { editorCapabilities } from '../editor-capabilities';
 import { localize, t } from '../localize';
 
 /**
@@ -357,7 +357,7 @@ export function topologyRow(topology: TopologySnapshot, allFindings: readonly Fi
   const { level, sentence } = state.health;
   const shape = localize(describeMembers(topology));
   const health = localize(sentence);
-  const capabilities = topologyCapabilities(topology);
+  const capabilities = editorCapabilities(topology);
   const { temporary } = topology;
   const temporaryLabels = temporary ? [localize(temporaryLabel(temporary))] : [];
   return {

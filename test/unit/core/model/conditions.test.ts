@@ -6,6 +6,7 @@ import {
   warningOf,
   warningTextOf,
 } from '../../../../src/core/model/conditions';
+import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
@@ -110,10 +111,11 @@ test.each([
 );
 
 test('sample traffic cannot tick the step that asks the learner for a key', () => {
-  const at = (done: number): TopologySnapshot => ({
-    ...topology('replication', [observed(0, master()), observed(1, replica(0))]),
-    exercise: { shape: 'replication', done },
-  });
+  const at = (done: number): TopologySnapshot =>
+    withManualMode({
+      ...topology('replication', [observed(0, master()), observed(1, replica(0))]),
+      exercise: { shape: 'replication', done },
+    });
   expect(refusalOf(at(2), 'sendTraffic')?.message).toContain('asks you to write keys yourself');
   expect(refusalOf(at(3), 'sendTraffic')).toBeUndefined();
 });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
@@ -21,7 +22,7 @@ function after(...answers: NodeAnswer[]): TopologySnapshot {
     now = topology('replication', [observed(0, answer), observed(1, copy), observed(2, copy)]);
     exercise = advanceExercise(exercise, { ...now, exercise });
   }
-  return { ...now, exercise };
+  return withManualMode({ ...now, exercise });
 }
 
 const promoted = (keys: number): NodeAnswer => holding(keys, master(), 'old');

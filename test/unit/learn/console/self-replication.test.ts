@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { displayStructure } from '../../../../src/core/model/health/replica-chains';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
@@ -8,13 +9,14 @@ import { effectCheckFor } from '../../../../src/learn/console/follow-up';
 import { findShortcomings } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
-const exercise = (...answers: NodeAnswer[]): TopologySnapshot => ({
-  ...topology(
-    'replication',
-    answers.map((answer, i) => observed(i, answer)),
-  ),
-  exercise: { shape: 'replication', done: 0 },
-});
+const exercise = (...answers: NodeAnswer[]): TopologySnapshot =>
+  withManualMode({
+    ...topology(
+      'replication',
+      answers.map((answer, i) => observed(i, answer)),
+    ),
+    exercise: { shape: 'replication', done: 0 },
+  });
 
 const ITSELF = exercise(replica(0, 'down'), replica(0, 'down'), master());
 const LOOP = exercise(replica(1, 'down'), replica(0, 'down'), master());
@@ -29,7 +31,7 @@ const drawn = (snapshot: TopologySnapshot): string[] =>
 test('nodes that lead to no master are not drawn under an unrelated one', () => {
   for (const snapshot of [
     ITSELF,
-    { ...ITSELF, exercise: undefined },
+    withManualMode({ ...ITSELF, exercise: undefined }),
     LOOP,
     exercise(replica(9, 'down'), replica(0, 'down'), master()),
   ])
@@ -37,7 +39,7 @@ test('nodes that lead to no master are not drawn under an unrelated one', () => 
 });
 
 test('outside an exercise, a loop stays in place, because the middle of a failover can look like one', () => {
-  expect(drawn({ ...LOOP, exercise: undefined })).toEqual(['n2 n0 n1']);
+  expect(drawn(withManualMode({ ...LOOP, exercise: undefined }))).toEqual(['n2 n0 n1']);
 });
 
 test('one mistake gets one explanation, which covers the findings about all nodes that it affects', () => {

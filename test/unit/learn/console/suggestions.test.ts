@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { explainCommandError } from '../../../../src/learn/console/explain-error';
@@ -72,10 +73,11 @@ test('a corrected address does not keep a quorum that cannot be reached', () => 
   );
 });
 
-const inExercise = (topology: TopologySnapshot): TopologySnapshot => ({
-  ...topology,
-  exercise: { shape: topology.shape, done: 0 },
-});
+const inExercise = (topology: TopologySnapshot): TopologySnapshot =>
+  withManualMode({
+    ...topology,
+    exercise: { shape: topology.shape, done: 0 },
+  });
 
 const RIGHT = sentinel({ masterName: 'mymaster', masterRunId: 'r', quorum: 2 });
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withManualMode } from '../../../../../src/core/model/exercise-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { evaluateNow } from '../../../../../src/diagnosis/findings/evaluate-rules';
 import { type TreeRow, topologyRow } from '../../../../../src/ui/core/tree/topology-rows';
@@ -100,10 +101,12 @@ test.each<[string, NodeSnapshot[], string[]]>([
 
 test('in an exercise, replicas of each other do not look like healthy replicas of the master', () => {
   const nodes = [observed(0, master()), observed(1, replica(2)), observed(2, replica(1))];
-  const [head, ...apart] = topologyRow({
-    ...topology('replication', nodes),
-    exercise: { shape: 'replication', done: 1 },
-  }).children;
+  const [head, ...apart] = topologyRow(
+    withManualMode({
+      ...topology('replication', nodes),
+      exercise: { shape: 'replication', done: 1 },
+    }),
+  ).children;
   expect(head?.children).toEqual([]);
   expect(apart.map(({ view }) => view.level)).toEqual(['warning', 'warning']);
 });

@@ -1,0 +1,47 @@
+import { expectedRuleIdsOf } from './exercise-findings';
+import {
+  currentBuiltInStep,
+  describeExerciseProgress,
+  EXERCISE_MASTER_NAME,
+  hasWiringLeft,
+  hidesFindings,
+} from './exercise-steps';
+import type { ManualMode } from './manual-mode';
+import type { TopologySnapshot } from './snapshot';
+import { text } from './text';
+
+const CONTINUE_ADVICE = text('Continue the exercise in VS Code, or end it there.');
+
+const HIDDEN_FINDINGS = {
+  what: text('Findings are hidden in this exercise'),
+  next: text('Look for the cause in the console, or click Show Findings below the step in VS Code.'),
+};
+
+function manualModeOf(snapshot: TopologySnapshot): ManualMode | undefined {
+  const { exercise, name } = snapshot;
+  if (!exercise) return undefined;
+  return {
+    masterName: EXERCISE_MASTER_NAME,
+    progressKey: `${exercise.done}/${exercise.notes?.length ?? 0}`,
+    progress: describeExerciseProgress(snapshot),
+    unwired: hasWiringLeft(snapshot)
+      ? {
+          what: text('{0} is an exercise whose nodes are not all connected yet', name),
+          next: CONTINUE_ADVICE,
+        }
+      : undefined,
+    noTraffic: currentBuiltInStep(snapshot) && {
+      what: text('{0} is an exercise that asks you to write keys yourself', name),
+      next: CONTINUE_ADVICE,
+    },
+    hiddenFindings: hidesFindings(snapshot) ? HIDDEN_FINDINGS : undefined,
+    expectedRuleIds: expectedRuleIdsOf(snapshot),
+    removalRemark: text('Your furthest attempt at this exercise is kept for the report.'),
+  };
+}
+
+/** Adds what a topology's exercise means for operations, health and findings, which know only of the manual mode. */
+export function withManualMode(snapshot: TopologySnapshot): TopologySnapshot {
+  const manual = manualModeOf(snapshot);
+  return manual || snapshot.manual ? { ...snapshot, manual } : snapshot;
+}

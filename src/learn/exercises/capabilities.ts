@@ -1,0 +1,15 @@
+import { currentStepIndex, offersSolution } from '../../core/model/exercise-steps';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+
+export type ExerciseCapability =
+  | 'exercise'
+  /** Its open step can be done for the learner. */
+  | 'exerciseStep'
+  | 'exerciseDone';
+
+/** What can be done with a topology's exercise now. */
+export function exerciseCapabilities(topology: TopologySnapshot): readonly ExerciseCapability[] {
+  if (!topology.exercise || topology.state === 'creating') return [];
+  if (currentStepIndex(topology) === undefined) return ['exercise', 'exerciseDone'];
+  return offersSolution(topology) ? ['exercise', 'exerciseStep'] : ['exercise'];
+}

@@ -1,4 +1,3 @@
-import { withManualMode } from '../../src/core/model/exercise-mode';
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { NextStartSummary } from '../../src/core/model/observed/next-start';
 import type { FailoverCondition } from '../../src/core/model/rules/examination';
@@ -8,6 +7,7 @@ import type { Text } from '../../src/core/model/text';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
 import type { RunningDrill } from '../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
+import { withManualMode } from '../../src/learn/exercises/manual-mode';
 import type { MessageToPage, MigrationStatus, PageUpdate, StepStatus, UpdatedNode } from '../../src/protocol';
 import { type ActivityEntries, applyActivityChange, sortEntries } from './events';
 import { NodeHistory } from './history';

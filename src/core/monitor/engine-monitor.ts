@@ -24,7 +24,8 @@ import { OtherOperations } from './other-operations';
 import { NodePoller } from './polling';
 import type { Provisioner } from './roles';
 import { connectionKey, serverTarget } from './server-target';
-import { type AdvanceExercise, Store } from './store';
+import type { SnapshotAnnotator } from './snapshot-annotator';
+import { Store } from './store';
 import { Viewers } from './viewers';
 
 /** How often to list everything again in case an event was lost, ms. */
@@ -57,7 +58,7 @@ export class EngineMonitor implements Provisioner {
   #relistTimer: NodeJS.Timeout | undefined;
 
   constructor(options: EngineMonitorOptions, features: MonitorFeatures) {
-    this.store = new Store(features.advanceExercise);
+    this.store = new Store(features.annotatorOf);
     this.#getOtherMonitors = options.otherMonitors ?? (() => []);
     this.hasEngine = async () => hasEngineAt(await (options.chosenEndpoint ?? options.endpoint)());
     this.log = options.log;
@@ -334,7 +335,7 @@ export class EngineMonitor implements Provisioner {
 /** The functions that a monitor needs from later folders. src/features.ts provides them. */
 export interface MonitorFeatures {
   createDiscoverer(options: DiscoveryOptions): Discoverer;
-  readonly advanceExercise: AdvanceExercise;
+  readonly annotatorOf: (store: Store) => SnapshotAnnotator;
 }
 
 export interface EngineMonitorOptions {

@@ -20,7 +20,7 @@ import type { Store } from './store';
 
 /** Reads which topologies exist and how their nodes are doing. Needs no engine. */
 export interface TopologyReader {
-  readonly store: Pick<Store, 'topologies' | 'get' | 'findNode' | 'findJoining' | 'onProgress' | 'subscribe'>;
+  readonly store: Pick<Store, 'topologies' | 'get' | 'findNode' | 'findJoining' | 'subscribe'>;
   readonly log: Log;
   now(): number;
   /** Lists the topologies again without querying their nodes. */

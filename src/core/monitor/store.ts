@@ -1,6 +1,4 @@
 import type { Backup } from '../model/backup';
-import { withManualMode } from '../model/exercise-mode';
-import { type ExerciseProgress, mergeProgress } from '../model/exercise-progress';
 import type { Failure } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
 import { type CountedWrites, LossTracker } from '../model/losses/loss-watch';
@@ -11,9 +9,7 @@ import { getOrCreate } from '../model/util/collections';
 import { deepEqual } from '../model/util/deep-equal';
 import { Emitter } from '../model/util/emitter';
 import { RunningOperations } from './running-operations';
-
-/** Ticks the steps that the servers have reached. @returns the same object if nothing has changed */
-export type AdvanceExercise = (progress: ExerciseProgress, snapshot: TopologySnapshot) => ExerciseProgress;
+import { NO_ANNOTATOR, type SnapshotAnnotator } from './snapshot-annotator';
 
 /** The state of the engine in use. `idle`: nothing has needed it yet. */
 export type EngineStatus =
@@ -29,8 +25,6 @@ export type StoreChange =
   | { readonly kind: 'list' }
   | { readonly kind: 'topology'; readonly id: string; readonly nodes: readonly string[] };
 
-export type ExerciseRecord = ExerciseProgress | 'ended';
-
 /** The latest state of everything on an engine, with change notifications. Holds data only and queries nothing. */
 export class Store {
   #engine: EngineStatus = { kind: 'idle' };
@@ -42,10 +36,6 @@ export class Store {
   #liveDrills: readonly InterruptedDrill[] = [];
   readonly #changes = new Emitter<StoreChange>();
   readonly subscribe = this.#changes.subscribe;
-  readonly #exercises = new Map<string, ExerciseRecord>();
-  readonly #progressed = new Emitter<string>();
-  /** Reports the id of a topology whose nodes' answers have changed the progress of its exercise. */
-  readonly onProgress = this.#progressed.subscribe;
   readonly #lossWatches = new Map<string, LossTracker>();
   readonly #dataLost = new Emitter<{ readonly topology: TopologySnapshot; readonly loss: DataLoss }>();
   /** Reports data that the nodes' answers show to be lost. */
@@ -58,7 +48,11 @@ export class Store {
     this.#changes.emit({ kind: 'topology', id, nodes: [] });
   });
 
-  constructor(private readonly advanceExercise: AdvanceExercise = (progress) => progress) {}
+  readonly annotator: SnapshotAnnotator;
+
+  constructor(annotatorOf: (store: Store) => SnapshotAnnotator = () => NO_ANNOTATOR) {
+    this.annotator = annotatorOf(this);
+  }
 
   get engine(): EngineStatus {
     return this.#engine;
@@ -129,7 +123,7 @@ export class Store {
    * @param complete false while containers are still being examined, as there may be more topologies
    */
   setTopologies(topologies: readonly TopologySnapshot[], complete = true): void {
-    const listed = topologies.map((t) => this.#withExercise(t));
+    const listed = topologies.map((t) => this.annotator.annotate(t));
     for (const topology of listed) this.runningOperations.recordCompletions(this.get(topology.id), topology);
     this.#topologies = new Map(
       listed.map((t) => [t.id, this.#trackLosses(this.#withRunningOperations(t), false)]),
@@ -171,35 +165,17 @@ export class Store {
     const byId = new Map(changed.map((n) => [n.id, n]));
     const nodes = before.nodes.map((n) => byId.get(n.id) ?? n);
     const after = this.#trackLosses({ ...before, nodes, revision: before.revision + 1 }, true);
-    const progress = before.exercise && this.advanceExercise(before.exercise, after);
-    if (progress) this.#exercises.set(id, progress);
-    this.#topologies = new Map(this.#topologies).set(id, this.#withExercise(after));
-    if (progress !== before.exercise) this.#progressed.emit(id);
+    const annotated = this.annotator.annotateAnswers(after);
+    this.#topologies = new Map(this.#topologies).set(id, annotated);
     this.#changes.emit({ kind: 'topology', id, nodes: [...byId.keys()] });
   }
 
-  /** Ticks the last step of an exercise. */
-  finishExercise(id: string): void {
-    const topology = this.#topologies.get(id);
-    if (!topology?.exercise) return;
-    this.setExercise(id, { ...topology.exercise, done: topology.exercise.done + 1 });
-    this.#progressed.emit(id);
-  }
-
-  /** Adds to what is known of an exercise. Its topology may be listed later. */
-  setExercise(id: string, record: ExerciseRecord): void {
-    const existingRecord = this.#exercises.get(id);
-    if (existingRecord === 'ended') return;
-    const mergedRecord =
-      existingRecord && record !== 'ended' ? mergeProgress(existingRecord, record) : record;
-    if (mergedRecord === existingRecord) return;
-    this.#exercises.set(id, mergedRecord);
+  /** Updates a topology after the annotator has learned something new about it. */
+  annotateAgain(id: string): void {
     const before = this.#topologies.get(id);
     if (!before) return;
-    this.#topologies = new Map(this.#topologies).set(
-      id,
-      this.#withExercise({ ...before, revision: before.revision + 1 }),
-    );
+    const after = this.annotator.annotate({ ...before, revision: before.revision + 1 });
+    this.#topologies = new Map(this.#topologies).set(id, after);
     this.#changes.emit({ kind: 'list' });
   }
 
@@ -230,15 +206,5 @@ export class Store {
   #withRunningOperations(topology: TopologySnapshot): TopologySnapshot {
     const runningOperations = this.runningOperations.forTopology(topology);
     return runningOperations || topology.runningOperations ? { ...topology, runningOperations } : topology;
-  }
-
-  /** Converting a topology to another shape ends its exercise. */
-  #withExercise(topology: TopologySnapshot): TopologySnapshot {
-    const record = this.#exercises.get(topology.id);
-    if (!record) return topology;
-    return withManualMode({
-      ...topology,
-      exercise: record !== 'ended' && record.shape === topology.shape ? record : undefined,
-    });
   }
 }

@@ -9,8 +9,8 @@ import type { StoreChange } from '../monitor/store';
 /** The functions that a session needs from later folders. src/features.ts provides them. */
 export interface SessionFeatures {
   createDiagnoser(source: TopologySource, isMoving?: (topologyId: string) => boolean): Diagnoser;
-  /** Ticks the last step of each exercise, and writes the progress to the engine. */
-  trackExercises(monitor: EngineMonitor, diagnostics: Diagnoser): DisposableLike & { flush(): Promise<void> };
+  /** Follows the user's progress with the topologies in manual mode, and writes it to the engine. */
+  trackProgress(monitor: EngineMonitor, diagnostics: Diagnoser): DisposableLike & { flush(): Promise<void> };
   /**
    * Adds to the live count of a replaced master's writes those that happened before polling began.
    * @returns a function that stops this
@@ -53,7 +53,7 @@ interface EngineSessionOptions extends SessionOptions<EngineMonitor> {
   readonly requestedEngine: string | undefined;
 }
 
-/** The session of an engine, which also stores the activity logs and the progress of exercises there. */
+/** The session of an engine, which also stores the activity logs and the user's progress there. */
 export class EngineSession extends Session<EngineMonitor> {
   /**
    * Identifies the engine's row in the tree and its session in commands. This is not the engine's id, as the session
@@ -62,7 +62,7 @@ export class EngineSession extends Session<EngineMonitor> {
   readonly id: string;
   readonly requestedEngine: string | undefined;
   readonly #activityVolumes: ActivityVolumes;
-  readonly #exercises: ReturnType<SessionFeatures['trackExercises']>;
+  readonly #progressWriter: ReturnType<SessionFeatures['trackProgress']>;
   readonly #stopTrackingLostWrites: () => void;
 
   constructor(options: EngineSessionOptions, features: SessionFeatures) {
@@ -70,7 +70,7 @@ export class EngineSession extends Session<EngineMonitor> {
     this.id = `engine:${options.requestedEngine ?? ''}`;
     this.requestedEngine = options.requestedEngine;
     this.#activityVolumes = new ActivityVolumes(this.monitor, this.activity);
-    this.#exercises = features.trackExercises(this.monitor, this.diagnostics);
+    this.#progressWriter = features.trackProgress(this.monitor, this.diagnostics);
     this.#stopTrackingLostWrites = features.trackLostWrites(this.monitor);
   }
 
@@ -80,15 +80,15 @@ export class EngineSession extends Session<EngineMonitor> {
     return (engine.kind === 'idle' ? '' : engine.name) || (this.requestedEngine ?? '');
   }
 
-  /** Writes the activity logs and the progress of exercises to the engine. Call before the process ends. */
+  /** Writes the activity logs and the user's progress to the engine. Call before the process ends. */
   async flush(): Promise<void> {
     await this.activity.whenIdle();
-    await Promise.all([this.#activityVolumes.flush(), this.#exercises.flush()]);
+    await Promise.all([this.#activityVolumes.flush(), this.#progressWriter.flush()]);
   }
 
   override dispose(): void {
     this.#activityVolumes.dispose();
-    this.#exercises.dispose();
+    this.#progressWriter.dispose();
     this.#stopTrackingLostWrites();
     super.dispose();
   }

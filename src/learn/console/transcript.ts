@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { Engine } from '../../core/docker/engine';
+import { createRecordVolume } from '../../core/docker/volumes/record-volume';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
 import { Emitter } from '../../core/model/util/emitter';
-import { createRecordVolume } from '../../core/monitor/listing/exercise-records';
 import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
 import { LABEL } from '../../core/stored/labels';
 import { packRecords, unpackRecords } from '../../core/stored/records';

@@ -4,11 +4,12 @@ import type { ExerciseProgress } from '../../core/model/exercise-progress';
 import { errorMessage, warnOnError } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { exercisesIn, writeExercise } from '../../core/monitor/listing/exercise-records';
 import type { Diagnoser, TopologySource } from '../../core/monitor/roles';
 import type { Store } from '../../core/monitor/store';
 import { flushTranscripts, type TranscriptMonitor } from '../console/transcript';
 import { awaitsDiagnosis } from '../goals/progress';
+import { exercisesIn, writeExercise } from './exercise-records';
+import { exerciseTrackerOf } from './exercise-tracker';
 
 interface LiveExercise {
   readonly topology: TopologySnapshot;
@@ -36,12 +37,12 @@ export class ExerciseProgressWriter {
     onStep: (topologyId: string) => Promise<void>,
   ) {
     this.#monitor = monitor;
-    const stopWriting = monitor.store.onProgress((id) => {
-      const topology = monitor.store.get(id);
+    const stopWriting = exerciseTrackerOf(monitor.store).onProgress((topology) => {
+      const { id, exercise } = topology;
       this.#pendingWrites = this.#pendingWrites
         .then(async () => {
-          if (!topology?.exercise || !monitor.store.get(id)) return;
-          await writeExercise(await monitor.connect(), topology, topology.exercise);
+          if (!exercise || !monitor.store.get(id)) return;
+          await writeExercise(await monitor.connect(), topology, exercise);
           await onStep(id);
         })
         .catch(warnOnError(monitor.log, 'progress of an exercise'));
@@ -77,7 +78,7 @@ function watchForFinishedExercises({ store, log, now }: TopologySource, diagnost
       // The servers may have left the step's state meanwhile.
       const latest = store.get(id);
       if (result && seriousFindings(result.findings).length === 0 && latest && awaitsDiagnosis(latest))
-        store.finishExercise(id);
+        exerciseTrackerOf(store).tickLastStep(id);
     } catch (error) {
       if (!stopController.signal.aborted) log.warn(`last step of an exercise: ${errorMessage(error)}`);
     } finally {

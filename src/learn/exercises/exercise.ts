@@ -6,17 +6,14 @@ import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import {
-  packExerciseNote,
-  writeExercise,
-  writeExerciseNote,
-} from '../../core/monitor/listing/exercise-records';
 import { createTopology } from '../../topologies/create/create-topology';
 import { createSecrets } from '../../topologies/create/new-secrets';
 import { nodeSpecs } from '../../topologies/create/plan-topology';
 import { removeTopology } from '../../topologies/removal/remove-topology';
 import { runOperation } from '../../topologies/run-operation';
 import { specFromFields } from '../../topologies/topology-file/topology-fields';
+import { packExerciseNote, writeExercise, writeExerciseNote } from './exercise-records';
+import { exerciseTrackerOf } from './exercise-tracker';
 import { WIRING_PLANS } from './plan-of';
 import { ExerciseActionRunner } from './runner/actions';
 import { collectExerciseEvidence } from './runner/exercise-evidence';
@@ -134,5 +131,5 @@ export async function endExercise({ monitor }: Application, topology: TopologySn
   if (!topology.exercise) throw new Failure(text('{0} is not an exercise', topology.name));
   await collectExerciseEvidence(monitor, topology.id);
   await writeExercise(await monitor.connect(), topology, 'ended');
-  monitor.store.setExercise(topology.id, 'ended');
+  exerciseTrackerOf(monitor.store).addRecord(topology.id, 'ended');
 }

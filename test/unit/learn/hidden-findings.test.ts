@@ -3,7 +3,6 @@ import { statusLines } from '../../../src/cli/diagnosis/status-lines';
 import type { Application } from '../../../src/core/application';
 import { topologyCapabilities } from '../../../src/core/model/capabilities';
 import { refusalOf } from '../../../src/core/model/conditions';
-import { withManualMode } from '../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../src/core/model/failure';
 import { silentLog } from '../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
@@ -19,6 +18,8 @@ import { diagnosticsReport } from '../../../src/diagnosis/reports/diagnostics-re
 import { explainCommandError } from '../../../src/learn/console/explain-error';
 import { effectCheckFor } from '../../../src/learn/console/follow-up';
 import { COURSE } from '../../../src/learn/exercises/course';
+import { exerciseTrackerOf } from '../../../src/learn/exercises/exercise-tracker';
+import { withManualMode } from '../../../src/learn/exercises/manual-mode';
 import { clusterWithHole, movingSlots } from '../../page/snapshots/cluster';
 import { type Happened, inExercise } from '../../page/snapshots/exercise';
 
@@ -32,8 +33,8 @@ const repairOf = (broken: typeof movingSlots, ...happened: Happened[]): Topology
 /** The diagnostics of a cluster with a gap in its slots, which a learner is looking at. */
 function lookedAt() {
   const topology = repairOf(clusterWithHole);
-  const store = new Store();
-  store.setExercise(topology.id, requireExisting(topology.exercise));
+  const store = new Store(exerciseTrackerOf);
+  exerciseTrackerOf(store).addRecord(topology.id, requireExisting(topology.exercise));
   store.setTopologies([topology]);
   const clock = { now: 0 };
   const diagnostics = new Diagnostics({
@@ -64,7 +65,7 @@ test('findings and the outlook appear as soon as the learner asks, however long 
     diagnostics.failoverConditionsOf(id),
     diagnostics.describeUnchecked(id),
   ]).toEqual([[], [], undefined]);
-  store.setExercise(id, requireExisting(repairOf(clusterWithHole, ASKED).exercise));
+  exerciseTrackerOf(store).addRecord(id, requireExisting(repairOf(clusterWithHole, ASKED).exercise));
   expect(
     diagnostics
       .findingsOf(id)

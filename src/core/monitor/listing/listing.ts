@@ -32,7 +32,6 @@ import type { MonitorContext } from '../monitor-context';
 import { AppliedCopies } from './applied-copies';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
-import { readExercises } from './exercise-records';
 import { KnownResources } from './known-resources';
 import { topologiesFromLabels } from './topologies-from-labels';
 import { WorkInProgress } from './work-in-progress';
@@ -233,7 +232,8 @@ export class TopologyLister {
       this.#appliedCopies.addTo(engine, this.#appliedRecords, listedRows, isUnchanged),
       this.marks.read(engine, listedRows),
     ]);
-    await readExercises(listVolumes, store, listedRows);
+    const topologyIds = listedRows.flatMap(({ labels }) => (labels ? [labels.topology] : []));
+    await store.annotator.readRecords(topologyIds, listVolumes);
     const missingResources = await this.#resources.findMissingResources(engine, listedRows);
     const partitions = await readPartitions(
       engine,

@@ -14,10 +14,11 @@ import { errorMessage, Failure, requireExisting } from '../../../core/model/fail
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { writeExerciseNote } from '../../../core/monitor/listing/exercise-records';
 import { poll } from '../../../core/wait';
 import { runOperation } from '../../../topologies/run-operation';
 import { transcriptOf } from '../../console/transcript';
+import { writeExerciseNote } from '../exercise-records';
+import { exerciseTrackerOf } from '../exercise-tracker';
 import { performExerciseStep } from '../perform-step';
 import { awaitedPhaseOf, exercisePlanOf, exerciseTextOf } from '../plan-of';
 import { EXERCISE_CHECK_TIMEOUT_MS, ExerciseActionRunner } from './actions';
@@ -55,7 +56,7 @@ export async function addExerciseNote(
 ): Promise<void> {
   const note = { ...content, at: monitor.now() };
   await writeExerciseNote(await monitor.connect(), topology, note);
-  monitor.store.setExercise(topology.id, { shape: topology.shape, done: 0, notes: [note] });
+  exerciseTrackerOf(monitor.store).addRecord(topology.id, { shape: topology.shape, done: 0, notes: [note] });
 }
 
 /** The first answer stands. @param choice from 1 @throws Failure */

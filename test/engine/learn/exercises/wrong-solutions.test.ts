@@ -9,10 +9,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { masterChosenBySentinels, votingMasters } from '../../../../src/core/model/topology';
-import { writeExercise } from '../../../../src/core/monitor/listing/exercise-records';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { writeExercise } from '../../../../src/learn/exercises/exercise-records';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { awaitsDiagnosis, findShortcomings } from '../../../../src/learn/goals/progress';

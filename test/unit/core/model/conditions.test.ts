@@ -6,7 +6,6 @@ import {
   warningOf,
   warningTextOf,
 } from '../../../../src/core/model/conditions';
-import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
@@ -14,6 +13,7 @@ import type { MissingNode, NodeSnapshot, TopologySnapshot } from '../../../../sr
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { proposeDrill } from '../../../../src/drills/drill/drill';
+import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
 import { blueprintOf } from '../../../../src/topologies/export/blueprint';

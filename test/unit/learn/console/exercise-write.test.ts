@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
+import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { advanceExercise, isStepReached } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 

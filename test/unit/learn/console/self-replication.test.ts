@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { displayStructure } from '../../../../src/core/model/health/replica-chains';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { shardNodesOf } from '../../../../src/core/model/topology';
 import { effectCheckFor } from '../../../../src/learn/console/follow-up';
+import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { findShortcomings } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 

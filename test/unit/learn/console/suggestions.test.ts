@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { withManualMode } from '../../../../src/core/model/exercise-mode';
 import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { explainCommandError } from '../../../../src/learn/console/explain-error';
 import { effectCheckFor } from '../../../../src/learn/console/follow-up';
+import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { master, replica, sentinel } from '../../../fixtures/offline/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 

@@ -2,6 +2,7 @@ import { requireExisting } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { Store } from '../../../../src/core/monitor/store';
+import { exerciseTrackerOf } from '../../../../src/learn/exercises/exercise-tracker';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
@@ -10,7 +11,7 @@ export function contextWith(
   auth: Spec['auth'] = 'none',
   passwords: Readonly<Record<string, string>> = {},
 ): CommandContext {
-  const store = new Store();
+  const store = new Store(exerciseTrackerOf);
   const spec = { ...defaultSpec('replication', 't', 'redis:8.0'), auth } as Spec;
   store.setTopologies([{ ...topology('replication', [observed(0, master())]), spec }]);
   const monitor = {

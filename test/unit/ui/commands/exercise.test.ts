@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
 import { COURSE } from '../../../../src/learn/exercises/course';
+import { exerciseTrackerOf } from '../../../../src/learn/exercises/exercise-tracker';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { beginExercise } from '../../../../src/ui/learn/exercise';
 import { asked } from '../../../fixtures/offline/fake-vscode';
@@ -9,7 +10,7 @@ import { contextWith } from './context';
 /** A Swarm with the exercise `t`. It has no means to remove anything. */
 function swarmWithExercise(): CommandContext {
   const context = contextWith();
-  context.monitor.store.setExercise('t', { shape: 'replication', done: 1 });
+  exerciseTrackerOf(context.monitor.store).addRecord('t', { shape: 'replication', done: 1 });
   Object.assign(context.monitor, { connect: async () => ({ machines: ['a', 'b'] }), relist: async () => {} });
   asked.length = 0;
   return context;

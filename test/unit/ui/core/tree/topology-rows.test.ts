@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { withManualMode } from '../../../../../src/core/model/exercise-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { evaluateNow } from '../../../../../src/diagnosis/findings/evaluate-rules';
+import { withManualMode } from '../../../../../src/learn/exercises/manual-mode';
 import { type TreeRow, topologyRow } from '../../../../../src/ui/core/tree/topology-rows';
 import {
   answering,

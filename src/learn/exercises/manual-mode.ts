@@ -1,14 +1,14 @@
-import { expectedRuleIdsOf } from './exercise-findings';
 import {
   currentBuiltInStep,
   describeExerciseProgress,
   EXERCISE_MASTER_NAME,
   hasWiringLeft,
   hidesFindings,
-} from './exercise-steps';
-import type { ManualMode } from './manual-mode';
-import type { TopologySnapshot } from './snapshot';
-import { text } from './text';
+} from '../../core/model/exercise-steps';
+import type { ManualMode } from '../../core/model/manual-mode';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { expectedRuleIdsOf } from './expected-findings';
 
 const CONTINUE_ADVICE = text('Continue the exercise in VS Code, or end it there.');
 

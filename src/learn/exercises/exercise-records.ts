@@ -1,29 +1,14 @@
-import type { ContainerRow } from '../../docker/containers/container-row';
-import type { Engine } from '../../docker/engine';
-import { createVolume } from '../../docker/volumes/volumes';
-import { type ExerciseNote, keyOfNote } from '../../model/exercise-progress';
-import { Failure } from '../../model/failure';
-import type { TopologySnapshot } from '../../model/snapshot';
-import { text } from '../../model/text';
-import { readStoredExercise, type StoredExercise } from '../../stored/exercise-records';
-import { LABEL, writeTopologyLabels } from '../../stored/labels';
-import type { VolumeRow } from '../../stored/node-volumes';
-import { packRecords } from '../../stored/records';
-import type { ExerciseRecord, Store } from '../store';
+import type { Engine } from '../../core/docker/engine';
+import { createRecordVolume, type TopologyIdentity } from '../../core/docker/volumes/record-volume';
+import { type ExerciseNote, type ExerciseProgress, keyOfNote } from '../../core/model/exercise-progress';
+import { Failure } from '../../core/model/failure';
+import { text } from '../../core/model/text';
+import { readStoredExercise, type StoredExercise } from '../../core/stored/exercise-records';
+import { LABEL } from '../../core/stored/labels';
+import type { VolumeRow } from '../../core/stored/node-volumes';
+import { packRecords } from '../../core/stored/records';
 
-type TopologyIdentity = Pick<TopologySnapshot, 'id' | 'name'>;
-
-/** Creates an empty volume with these labels, which is removed with the topology. */
-export const createRecordVolume = (
-  engine: Engine,
-  { id, name }: TopologyIdentity,
-  suffix: string,
-  labels: VolumeRow['labels'],
-) =>
-  createVolume(engine, {
-    name: `${name}-${id.slice(0, 8)}-${suffix}`,
-    labels: { ...writeTopologyLabels({ topology: id, name }), ...labels },
-  });
+export type ExerciseRecord = ExerciseProgress | 'ended';
 
 /**
  * Records progress in the label of an empty volume, which is removed with the topology. Labels cannot change, so each
@@ -70,17 +55,3 @@ export const exercisesIn = (volumes: readonly VolumeRow[]): [string, StoredExerc
     id,
     readStoredExercise(topologyVolumes.map(({ labels }) => labels)),
   ]);
-
-/** Puts the engine's records into the store, if any of these containers may belong to an exercise. @throws Failure */
-export async function readExercises(
-  listVolumes: () => Promise<readonly VolumeRow[]>,
-  store: Store,
-  rows: readonly ContainerRow[],
-): Promise<void> {
-  const storedTopologies = rows.flatMap(({ labels }) => (labels ? [store.get(labels.topology)] : []));
-  if (storedTopologies.every((topology) => topology && !topology.exercise)) return;
-  for (const [id, { progress, isEnded }] of exercisesIn(await listVolumes())) {
-    const record = isEnded ? 'ended' : progress;
-    if (record) store.setExercise(id, record);
-  }
-}

@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
+
+/** `learn`, the front ends, the stored records, and the files that connect them. */
+const MAY_KNOW_EXERCISES =
+  /^src\/((learn|api|cli|ui|core\/stored)\/|(features|on-demand|protocol|protocol-calls)\.ts$)/;
+
+/** This list may only get shorter. */
+const EXCEPTIONS = [
+  // The snapshot carries the progress of its exercise for learn and the front ends.
+  'src/core/model/exercise-plan.ts',
+  'src/core/model/exercise-progress.ts',
+  'src/core/model/exercise-steps.ts',
+  'src/core/model/snapshot.ts',
+  // The hooks that record a node action and keep the result of a removed topology, and their callers.
+  'src/core/application.ts',
+  'src/topologies/node-actions/node-actions.ts',
+  'src/topologies/up/propose-creation.ts',
+  // These have yet to read `manual` instead.
+  'src/diagnosis/evidence/diagnostics.ts',
+  'src/topologies/start-stop/lifecycle.ts',
+];
+
+test('only learn, the front ends and the stored records know of exercises', () => {
+  const files = sourceFiles('src').filter(
+    (file) => !MAY_KNOW_EXERCISES.test(file) && /exercise/i.test(file + readText(file)),
+  );
+  expect(
+    files.toSorted(),
+    'State what the code needs to know in ManualMode, and compute it in learn/exercises/manual-mode.ts',
+  ).toEqual(EXCEPTIONS.toSorted());
+});

@@ -11,8 +11,8 @@ import { EngineSession, EngineSessions, type SessionFeatures } from './core/sess
 import { TopologyLocks } from './core/sessions/topology-locks';
 import { Discovery } from './diagnosis/discovery/discovery';
 import { Diagnostics } from './diagnosis/evidence/diagnostics';
+import { exerciseTrackerOf } from './learn/exercises/exercise-tracker';
 import { ExerciseProgressWriter, listExercises } from './learn/exercises/exercise-volumes';
-import { advanceExercise } from './learn/goals/progress';
 import { watchPartitionedWrites } from './topologies/lost-writes/keep-counting';
 
 const loadOnDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');
@@ -20,8 +20,8 @@ const loadOnDemand = (): Promise<typeof import('./on-demand')> => import('./on-d
 export const FEATURES: MonitorFeatures & SessionFeatures & Features = {
   createDiscoverer: (options) => new Discovery(options),
   createDiagnoser: (source, isMoving) => new Diagnostics(source, isMoving),
-  advanceExercise,
-  trackExercises: (monitor, diagnostics) =>
+  annotatorOf: exerciseTrackerOf,
+  trackProgress: (monitor, diagnostics) =>
     new ExerciseProgressWriter(monitor, diagnostics, async (id) =>
       (await loadOnDemand()).collectExerciseEvidence(monitor, id),
     ),

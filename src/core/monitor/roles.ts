@@ -20,7 +20,7 @@ import type { Store } from './store';
 
 /** Reads which topologies exist and how their nodes are doing. Needs no engine. */
 export interface TopologyReader {
-  readonly store: Pick<Store, 'topologies' | 'get' | 'findNode' | 'findJoining' | 'onProgress' | 'subscribe'>;
+  readonly store: Pick<Store, 'topologies' | 'get' | 'findNode' | 'findJoining' | 'subscribe'>;
   readonly log: Log;
   now(): number;
   /** Lists the topologies again without querying their nodes. */
@@ -123,7 +123,7 @@ export interface Diagnoser {
   /**
    * Finds all problems of a topology that nobody has been watching. Takes more samples while it is unclear whether a
    * symptom is transient.
-   * @param options `evenIfHidden` is for the checks of an exercise that hides its findings
+   * @param options `evenIfHidden` also returns findings that are hidden from the user
    * @throws Failure, Cancelled
    */
   diagnose(

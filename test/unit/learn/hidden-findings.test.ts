@@ -18,19 +18,23 @@ import { diagnosticsReport } from '../../../src/diagnosis/reports/diagnostics-re
 import { explainCommandError } from '../../../src/learn/console/explain-error';
 import { effectCheckFor } from '../../../src/learn/console/follow-up';
 import { COURSE } from '../../../src/learn/exercises/course';
+import { exerciseTrackerOf } from '../../../src/learn/exercises/exercise-tracker';
+import { withManualMode } from '../../../src/learn/exercises/manual-mode';
 import { clusterWithHole, movingSlots } from '../../page/snapshots/cluster';
 import { type Happened, inExercise } from '../../page/snapshots/exercise';
 
 const ASKED: Happened = { kind: 'help', step: 0, help: 'findings' };
 
 const repairOf = (broken: typeof movingSlots, ...happened: Happened[]): TopologySnapshot =>
-  inExercise({ ...broken(), spec: undefined }, requireExisting(COURSE['slot-not-served']), ...happened);
+  withManualMode(
+    inExercise({ ...broken(), spec: undefined }, requireExisting(COURSE['slot-not-served']), ...happened),
+  );
 
 /** The diagnostics of a cluster with a gap in its slots, which a learner is looking at. */
 function lookedAt() {
   const topology = repairOf(clusterWithHole);
-  const store = new Store();
-  store.setExercise(topology.id, requireExisting(topology.exercise));
+  const store = new Store(exerciseTrackerOf);
+  exerciseTrackerOf(store).addRecord(topology.id, requireExisting(topology.exercise));
   store.setTopologies([topology]);
   const clock = { now: 0 };
   const diagnostics = new Diagnostics({
@@ -61,7 +65,7 @@ test('findings and the outlook appear as soon as the learner asks, however long 
     diagnostics.failoverConditionsOf(id),
     diagnostics.describeUnchecked(id),
   ]).toEqual([[], [], undefined]);
-  store.setExercise(id, requireExisting(repairOf(clusterWithHole, ASKED).exercise));
+  exerciseTrackerOf(store).addRecord(id, requireExisting(repairOf(clusterWithHole, ASKED).exercise));
   expect(
     diagnostics
       .findingsOf(id)

@@ -13,6 +13,7 @@ import type { MissingNode, NodeSnapshot, TopologySnapshot } from '../../../../sr
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { proposeDrill } from '../../../../src/drills/drill/drill';
+import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
 import { blueprintOf } from '../../../../src/topologies/export/blueprint';
@@ -110,10 +111,11 @@ test.each([
 );
 
 test('sample traffic cannot tick the step that asks the learner for a key', () => {
-  const at = (done: number): TopologySnapshot => ({
-    ...topology('replication', [observed(0, master()), observed(1, replica(0))]),
-    exercise: { shape: 'replication', done },
-  });
+  const at = (done: number): TopologySnapshot =>
+    withManualMode({
+      ...topology('replication', [observed(0, master()), observed(1, replica(0))]),
+      exercise: { shape: 'replication', done },
+    });
   expect(refusalOf(at(2), 'sendTraffic')?.message).toContain('asks you to write keys yourself');
   expect(refusalOf(at(3), 'sendTraffic')).toBeUndefined();
 });

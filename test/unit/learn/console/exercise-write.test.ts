@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
+import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { advanceExercise, isStepReached } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
@@ -21,7 +22,7 @@ function after(...answers: NodeAnswer[]): TopologySnapshot {
     now = topology('replication', [observed(0, answer), observed(1, copy), observed(2, copy)]);
     exercise = advanceExercise(exercise, { ...now, exercise });
   }
-  return { ...now, exercise };
+  return withManualMode({ ...now, exercise });
 }
 
 const promoted = (keys: number): NodeAnswer => holding(keys, master(), 'old');

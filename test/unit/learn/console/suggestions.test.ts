@@ -3,6 +3,7 @@ import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { explainCommandError } from '../../../../src/learn/console/explain-error';
 import { effectCheckFor } from '../../../../src/learn/console/follow-up';
+import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { master, replica, sentinel } from '../../../fixtures/offline/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 
@@ -72,10 +73,11 @@ test('a corrected address does not keep a quorum that cannot be reached', () => 
   );
 });
 
-const inExercise = (topology: TopologySnapshot): TopologySnapshot => ({
-  ...topology,
-  exercise: { shape: topology.shape, done: 0 },
-});
+const inExercise = (topology: TopologySnapshot): TopologySnapshot =>
+  withManualMode({
+    ...topology,
+    exercise: { shape: topology.shape, done: 0 },
+  });
 
 const RIGHT = sentinel({ masterName: 'mymaster', masterRunId: 'r', quorum: 2 });
 

@@ -1,55 +1,79 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, posix } from 'node:path';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { EXCEPTIONS, longTestsOf } from '../../../../scripts/test/affected-tests';
 import { readArguments } from '../../../../scripts/test/arguments';
 import { changedFiles } from '../../../../scripts/test/changed-files';
-import { longTestsOf, MAPPED_PATHS } from '../../../../scripts/test/features';
 import { withLongTests } from '../../../../scripts/test/plan';
 import { projectDir } from '../../../lab/paths';
 
 const find = (pattern: string): string[] =>
   globSync(pattern, { cwd: projectDir }).map((file) => file.replaceAll('\\', '/'));
 
-test('every source folder has long tests, whatever a file in it is called', () => {
-  const folders = new Set(find('{src,webview-ui}/**/*.{ts,tsx,css}').map((file) => posix.dirname(file)));
-  expect(folders).toContain('src/topologies/backup/restore');
-  const unmapped = [...folders].filter((folder) => longTestsOf(`${folder}/new.ts`).length === 0);
-  expect(unmapped, 'add them to scripts/test/features.ts').toEqual([]);
+test('every source file selects more than unit tests', () => {
+  const sources = find('{src,webview-ui}/**/*.{ts,tsx,css}');
+  expect(sources).toContain('src/extension.ts');
+  const unguarded = sources.filter((file) =>
+    longTestsOf(file).every((path) => path.startsWith('test/unit/')),
+  );
+  expect(unguarded, 'add them to scripts/test/affected-tests.ts').toEqual([]);
 });
 
-test('every test that a source is mapped to exists', () => {
-  const tests = find('test/**/*.test.ts');
-  expect(MAPPED_PATHS.filter((path) => !tests.some((file) => file.startsWith(path)))).toEqual([]);
+test('every engine test of the product is selected by some source file', () => {
+  const paths = [...new Set(find('src/**/*.ts').flatMap(longTestsOf))];
+  const unselected = find('test/engine/*/**/*.test.ts').filter(
+    (file) => !file.startsWith('test/engine/project/') && !paths.some((path) => file.startsWith(path)),
+  );
+  expect(unselected, 'add them to scripts/test/affected-tests.ts').toEqual([]);
+});
+
+test('every path that an exception names exists', () => {
+  const files = [...find('{docs,l10n,media,scripts,src,test,webview-ui}/**/*.*'), ...find('*.*')];
+  const paths = [...EXCEPTIONS].flat(2);
+  expect(paths.filter((path) => !files.some((file) => file.startsWith(path)))).toEqual([]);
 });
 
 test.each([
-  ['src/ui/topologies/backup.ts', 'test/engine/topologies/backup/'],
-  ['src/core/locks/lease.ts', 'test/engine/core/locks/'],
-  ['src/topologies/failover/promote.ts', 'test/engine/topologies/data-safety/'],
-  ['src/core/time-limits.ts', 'test/engine/core/locks/'],
-  ['test/fixtures/fixture.ts', 'test/engine/topologies/create/'],
-  ['webview-ui/side-panel/side-panel.ts', 'test/page/'],
-  ['test/engine/diagnosis/repair/mend.ts', 'test/engine/diagnosis/repair/'],
-  ['test/journey/tls.test.ts', 'test/journey/tls.test.ts'],
-])('a change of %s runs %s', (file, tests) => {
-  expect(longTestsOf(file)).toContain(tests);
+  // The mirrored folders, however deep the file lies and whatever it is called.
+  ['src/topologies/backup/restore/failover.ts', 'unit/topologies/backup/ engine/topologies/backup/'],
+  // Without a mirror, the folder above.
+  ['src/compose/checks/new.ts', 'unit/compose/ engine/compose/'],
+  ['src/topologies/new/new.ts', 'unit/topologies/ engine/topologies/'],
+  ['src/drills/new.ts', 'unit/drills/ engine/drills/'],
+  // An exception adds to the mirror, and replaces the folder above.
+  [
+    'src/topologies/slots/new.ts',
+    'unit/topologies/slots/ engine/topologies/slots/ engine/topologies/data-safety/',
+  ],
+  ['src/topologies/backlog/new.ts', 'unit/topologies/backlog/ engine/topologies/lost-writes/'],
+  // The longest exception counts.
+  ['src/ui/new.ts', 'unit/ui/ host/ journey/'],
+  ['src/ui/drills/new.ts', 'unit/ui/ journey/cluster-check journey/drill journey/endpoint'],
+  ['test/fixtures/offline/broken.ts', ''],
+  ['webview-ui/side-panel/side-panel.ts', 'page/'],
+  ['test/engine/diagnosis/repair/mend.ts', 'engine/diagnosis/repair/'],
+  ['test/journey/tls.test.ts', 'journey/tls.test.ts'],
+  ['docs/guide.md', ''],
+])('a change of %s selects "%s"', (file, tests) => {
+  expect(longTestsOf(file).join(' ').replaceAll('test/', '')).toBe(tests);
 });
 
 test('every test of a changed feature runs, and all else as in npm test', () => {
   const paths = ['docs/guide.md', 'src/topologies/traffic/new.ts'].flatMap(longTestsOf);
   const jobs = withLongTests(readArguments([]), true, paths);
+  const unit = find('test/unit/topologies/traffic/*.test.ts').sort();
   const traffic = 'test/engine/topologies/traffic/traffic.test.ts';
   expect(
     jobs.map(({ set, tier, filters, except = [] }) =>
       [set, tier.id, ...filters, ...except.map((file) => `not ${file}`)].join(' '),
     ),
   ).toEqual([
-    ...['core lint', 'core types', 'core unit', 'core page'],
+    ...['core lint', 'core types'],
+    ...[`core unit not ${unit.join(' not ')}`, `all unit ${unit.join(' ')}`, 'core page'],
     ...[`core engine-built-in not ${traffic}`, `all engine-built-in ${traffic}`],
     ...['core host', `core engine not ${traffic}`, `all engine ${traffic}`],
-    ...['all journey-built-in test/journey/traffic.test.ts', 'all journey test/journey/traffic.test.ts'],
   ]);
 });
 

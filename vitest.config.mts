@@ -31,12 +31,12 @@ const BUILT_IN_ENGINE = 'test/built-in/own-engine.ts';
 
 export default defineConfig({
   test: {
-    // test/README.md explains the sets.
+    // A test has at most one of the first four, which say when it runs: see test/README.md.
     tags: [
       { name: 'core', description: 'A test on servers that also runs in `npm test`.' },
       { name: 'long', description: 'A unit or page test that `npm test` has no time for.' },
       { name: 'release', description: 'Runs in `test:release` and with `--changed`, not in `test:merge`.' },
-      { name: 'weekly', description: 'Beside `release`: runs only in `test:all` and with `--changed`.' },
+      { name: 'weekly', description: 'Runs only in `test:all` and with `--changed`.' },
       { name: 'docker', description: 'Needs what the built-in engine cannot do.' },
       { name: 'prefer-docker', description: 'Runs on Docker where there is one.' },
       { name: 'posix', description: 'Needs sh, Unix sockets or file modes: not run on Windows.' },

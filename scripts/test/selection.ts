@@ -1,6 +1,9 @@
 import type { Project } from './projects.mjs';
 import type { TestSet, TierOptions } from './tier-run';
 
+/** The tags that say when a test runs; it has at most one. The other tags say what it needs. */
+export const SET_TAGS: readonly string[] = ['core', 'long', 'release', 'weekly'];
+
 /** Selects tests by their tags, which vitest.config.mts explains. */
 export interface Selection {
   /** In Vitest's tag filter syntax; empty: every test. */
@@ -37,8 +40,11 @@ const anyOf = (names: readonly string[]): Selection => ({
   mayHave: () => true,
 });
 
+const IN_MERGE = and(not('release'), not('weekly'));
+
 const LONG_SETS: Readonly<Record<Exclude<TestSet, 'core'>, Selection>> = {
-  merge: not('release'),
+  merge: IN_MERGE,
+  // No test has both tags, but only `not` spares the import of the weekly files.
   release: and(tag('release'), not('weekly')),
   all: and(),
 };
@@ -57,7 +63,7 @@ export const wantsCoreTag = (project: Project, { set, title }: Scope): boolean =
 
 export function selectionFor(project: Project, scope: Scope): Selection {
   if (['endurance', 'windows', 'kubernetes'].includes(project)) return and();
-  const quick = scope.title === undefined ? and(not('long'), not('release')) : not('release');
+  const quick = scope.title === undefined ? and(IN_MERGE, not('long')) : IN_MERGE;
   const inSet = scope.set === 'core' ? quick : LONG_SETS[scope.set];
   const wanted = wantsCoreTag(project, scope) ? and(inSet, tag('core')) : inSet;
   // `engine` runs these on Docker.

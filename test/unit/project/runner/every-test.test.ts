@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { filesOf, planJobs } from '../../../../scripts/test/plan';
-import { selectionFor } from '../../../../scripts/test/selection';
+import { SET_TAGS, selectionFor } from '../../../../scripts/test/selection';
 import type { TestSet } from '../../../../scripts/test/tier-run';
 import { projectDir } from '../../../lab/paths';
 import { run } from '../../../lab/run';
@@ -18,6 +18,8 @@ interface Listed {
 /** As Vitest finds them when it imports their files. */
 let tests: readonly Listed[];
 let parsedAsCore: readonly string[];
+/** The tagged files of `unit` and `page`, as Vitest's parser sees them. */
+let quickTests: readonly Listed[];
 
 beforeAll(async () => {
   const folder = mkdtempSync(join(tmpdir(), 'listed-'));
@@ -26,7 +28,7 @@ beforeAll(async () => {
     const env = { ...process.env, TMPDIR: folder, LAB_VSIX: 'is not needed', LAB_IMAGE: '' };
     const args = ['--import', 'tsx', 'test/unit/project/runner/list-tests.mts', list];
     await run(process.execPath, args, { cwd: projectDir, env, timeoutMs: 280_000 });
-    ({ tests, parsedAsCore } = JSON.parse(readFileSync(list, 'utf8')));
+    ({ tests, parsedAsCore, quickTests } = JSON.parse(readFileSync(list, 'utf8')));
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -61,6 +63,25 @@ test.each([true, false])(
     expect(names(testsOf('all', hasBuiltIn))).toEqual(names(tests));
   },
 );
+
+test('a test has at most one tag that says when it runs', () => {
+  const setTagsOf = ({ fullName, tags }: Listed): string[] => {
+    // `onServers` repeats a core test on further servers, and the repetitions inherit its tag.
+    const isRepetition = tags.includes('release') && /(^|> )on \S+:\S+ > /.test(fullName);
+    return SET_TAGS.filter((tag) => tags.includes(tag) && !(tag === 'core' && isRepetition));
+  };
+  expect(quickTests.length).toBeGreaterThan(20);
+  expect(names([...tests, ...quickTests].filter((one) => setTagsOf(one).length > 1))).toEqual([]);
+});
+
+test('`core` is only on tests in engine, and `long` only on tests in unit and page', () => {
+  const misplaced = [...tests, ...quickTests].filter(
+    ({ file, tags }) =>
+      (tags.includes('core') && !file.startsWith('test/engine/')) ||
+      (tags.includes('long') && !/^test\/(unit|page)\//.test(file)),
+  );
+  expect(names(misplaced)).toEqual([]);
+});
 
 const filesWith = (listed: readonly Listed[]): string[] =>
   [...new Set(listed.map(({ file }) => file))].sort();

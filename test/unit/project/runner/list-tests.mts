@@ -1,9 +1,19 @@
 // Writes the tests of the long projects, with their tags, to the file that it is given. It imports them but runs none.
-import { writeFileSync } from 'node:fs';
+// Of `unit` and `page`, it only parses the files that name a tag.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import { createVitest } from 'vitest/node';
-import { selectionFor } from '../../../../scripts/test/selection';
+import { createVitest, type TestModule } from 'vitest/node';
+import { SET_TAGS, selectionFor } from '../../../../scripts/test/selection';
 import { filesToRun } from '../../../../scripts/test/test-files.mjs';
+
+const testsIn = (files: readonly TestModule[]) =>
+  files.flatMap((file) =>
+    [...file.children.allTests()].map(({ fullName, tags }) => ({
+      file: file.relativeModuleId,
+      fullName,
+      tags,
+    })),
+  );
 
 const vitest = await createVitest({
   project: ['engine', 'journey'],
@@ -20,12 +30,16 @@ const errors = testModules.flatMap((file) =>
   file.errors().map(({ message }) => `${file.moduleId}: ${message}`),
 );
 if (errors.length > 0) throw new Error(errors.join('\n'));
-const tests = testModules.flatMap((file) =>
-  [...file.children.allTests()].map(({ fullName, tags }) => ({
-    file: file.relativeModuleId,
-    fullName,
-    tags,
-  })),
+
+const quick = await createVitest({ project: ['unit', 'page'], watch: false });
+const namesTag = new RegExp(`(tags:|@module-tag).*\\b(${SET_TAGS.join('|')})\\b`);
+const taggedFiles = (await quick.globTestSpecifications()).filter(({ moduleId }) =>
+  namesTag.test(readFileSync(moduleId, 'utf8')),
 );
-writeFileSync(process.argv[2] ?? '', JSON.stringify({ tests, parsedAsCore }));
+const quickTests = testsIn(await quick.parseSpecifications(taggedFiles));
+
+writeFileSync(
+  process.argv[2] ?? '',
+  JSON.stringify({ tests: testsIn(testModules), parsedAsCore, quickTests }),
+);
 process.exit(0);

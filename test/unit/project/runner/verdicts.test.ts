@@ -42,7 +42,7 @@ async function runFiles(
     test: {
       name: 'unit',
       maxWorkers: 1,
-      tags: ['long', 'release', 'docker', 'linux', 'posix'].map((name) => ({ name })),
+      tags: ['long', 'release', 'weekly', 'docker', 'linux', 'posix'].map((name) => ({ name })),
     },
   };
   writeFileSync(join(cwd, 'vitest.config.mjs'), `export default ${JSON.stringify(config)}`);

@@ -1,5 +1,4 @@
 // @module-tag linux
-// @module-tag release
 // @module-tag weekly
 import { buildGoModule } from '../../../../fixtures/go-programs';
 import { testEntry } from './test-entry';

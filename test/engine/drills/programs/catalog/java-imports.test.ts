@@ -1,5 +1,4 @@
 // @module-tag linux
-// @module-tag release
 // @module-tag weekly
 // The programs of the catalog have imports of their own, which would hide one that the advice lacks.
 import { expect, test } from 'vitest';

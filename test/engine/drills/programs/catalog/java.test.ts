@@ -1,5 +1,4 @@
 // @module-tag linux
-// @module-tag release
 // @module-tag weekly
 import { buildJavaProgram } from '../../../../fixtures/java-programs';
 import { IN_TRANSACTION, testEntry } from './test-entry';

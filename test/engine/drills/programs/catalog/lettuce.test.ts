@@ -1,5 +1,4 @@
 // @module-tag linux
-// @module-tag release
 // @module-tag weekly
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

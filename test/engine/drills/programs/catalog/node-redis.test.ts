@@ -1,5 +1,4 @@
 // @module-tag linux
-// @module-tag release
 // @module-tag weekly
 import { command } from './node-command';
 import { testEntry, WITH_PASSWORD } from './test-entry';

@@ -1,5 +1,4 @@
 // @module-tag linux
-// @module-tag release
 // @module-tag weekly
 import { phpWithRedis, sidekiqCommand } from '../install-clients';
 import { scriptFile } from './script-file';

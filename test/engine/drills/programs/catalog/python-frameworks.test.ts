@@ -1,5 +1,4 @@
 // @module-tag linux
-// @module-tag release
 // @module-tag weekly
 import { pythonWith } from '../install-clients';
 import { command, PACKAGES } from './python-command';

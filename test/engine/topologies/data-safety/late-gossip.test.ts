@@ -25,7 +25,7 @@ const KEYS = 2;
 /** Enough for several batches, so that the new owner announces some slots while it does not have the others yet. */
 const SLOTS = 33;
 
-/** If the target accepts the keys, an announcement arrives too late in only about one round in thirty. */
+/** Each round starts from the epochs that the last one left. A late announcement is too rare here, so the next test forces one. */
 const ROUNDS = 8;
 
 const FROZEN_MS = 15_000;
@@ -99,9 +99,13 @@ async function relayBus(nodes: readonly NodeSnapshot[], to: NodeSnapshot) {
   return { hold: () => links.map((link) => link.pause()), release: () => links.map((link) => link.resume()) };
 }
 
-testRows<[string, string]>([['valkey/valkey:9.1', 'allows'], forRelease(['valkey/valkey:8.1', 'forbids'])])(
-  '%s: an undo loses no key when the cluster bus lags by seconds, and the ACL %s Pub/Sub',
-  async (image, pubSub) => {
+testRows<[string, 'accepts' | 'rejects', 'allows' | 'forbids']>([
+  ['valkey/valkey:9.1', 'rejects', 'allows'],
+  ['valkey/valkey:9.1', 'accepts', 'allows'],
+  forRelease(['valkey/valkey:8.1', 'rejects', 'forbids']),
+])(
+  '%s: an undo loses no key when the cluster bus lags by seconds, the target %s keys, and the ACL %s Pub/Sub',
+  async (image, target, pubSub) => {
     const t = await create('cluster', image, { replicasPerMaster: 0, nodeTimeoutMs: 30_000 });
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);
@@ -110,12 +114,13 @@ testRows<[string, string]>([['valkey/valkey:9.1', 'allows'], forRelease(['valkey
     const keys = (await fixture.run(from, 'CLUSTER', 'GETKEYSINSLOT', `${slot}`, '49990')) as string[];
     const way = [to.container?.ip ?? '', `${to.port}`, '', '0', '20000'];
     await (await fixture.monitor.connectionTo(from.id)).run(['MIGRATE', ...way, 'KEYS', ...keys], 20_000);
-    await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '1');
+    if (target === 'rejects') await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '1');
     if (pubSub === 'forbids') await fixture.run(to, 'ACL', 'SETUSER', 'default', 'resetchannels');
     const bus = await relayBus(t.nodes, from);
     const isImporting = async () => String(await fixture.run(from, 'CLUSTER', 'NODES')).includes('-<-');
     let lag: Promise<unknown> | undefined;
-    around(/^CLUSTER DELSLOTS/, async () => {
+    // The target gets the slot either way: by a reversal if it rejects keys, or else because the migration is finished first.
+    around(target === 'rejects' ? /^CLUSTER DELSLOTS/ : /^CLUSTER SETSLOT \d+ NODE/, async () => {
       bus.hold();
       // Long enough for a ping in which the target does not claim the slot yet. It arrives at the worst moment.
       await sleep(500);

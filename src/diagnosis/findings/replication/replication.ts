@@ -194,6 +194,8 @@ export const smallBacklog = defineRule({
   severities: ['info'],
   repairs: ['enlargeBacklog'],
   afterMs: MIN_SAMPLE_INTERVAL_MS,
+  // A single diagnosis has only the server's own rate, which still shows a burst 1.6 s after its end. It asks again after 2 s.
+  settleMs: 3000,
   find: onEachOf(mastersIn, ({ node, replication }, snapshot) => {
     const rate = writeRateOf(node);
     if (

@@ -1,7 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { requireExisting } from '../../../../src/core/model/failure';
+import { parseInfo } from '../../../../src/core/model/parse/info';
 import { flatReplyToMap } from '../../../../src/core/model/parse/sentinel';
 import { countRoles } from '../../../../src/core/model/sizes';
+import { topologyStructure } from '../../../../src/core/model/topology';
+import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { whileWriting } from '../scaling/cluster-writer';
@@ -29,14 +32,22 @@ testRows<[string]>([forRelease(['redis:8.6']), forRelease(['valkey/valkey:9.1'])
   300_000,
 );
 
+/** Writes once what fits into the backlog, and returns while the master reports a rate that would overflow it. */
+async function writeBurst(): Promise<void> {
+  const master = requireExisting(topologyStructure(fixture.get(fixture.id)).shards[0]?.master);
+  await fixture.run(master, 'SET', 'burst', 'x'.repeat(400_000));
+  await fixture.run(master, 'DEL', 'burst');
+  const inputKbps = async (): Promise<number> =>
+    Number(parseInfo(String(await fixture.run(master, 'INFO', 'stats'))).get('instantaneous_input_kbps'));
+  await expect.poll(inputKbps).toBeGreaterThan(110);
+}
+
 test('a single server becomes a Sentinel topology, whose size and timeouts then change', {
   tags: ['release'],
   timeout: 300_000,
 }, async () => {
   await fixture.begin('replication', 'redis:8.0', { replicas: 0 });
   const expectKept = await fixture.fill(5);
-  // For 1.6 s, the server reports the filling as its current rate, for which its backlog would be too small.
-  await sleep(2000);
   const option = (name: string): Promise<unknown[]> =>
     Promise.all(
       fixture
@@ -49,6 +60,12 @@ test('a single server becomes a Sentinel topology, whose size and timeouts then 
   await fixture.apply(
     only({ shape: 'sentinel', replicas: 2, sentinels: 1, masterName: 'mymaster', downAfterMs: 20_000 }),
   );
+  const foundRules = async (): Promise<string[]> =>
+    (await diagnoseTopology(fixture.app, fixture.id)).findings.map(({ rule }) => rule);
+  expect(await foundRules()).not.toContain('small-backlog');
+  // The filling was a burst too, but only a fast engine gets here while the server still reports it.
+  await writeBurst();
+  expect(await foundRules()).not.toContain('small-backlog');
   await fixture.apply(only({ sentinels: 3, failoverTimeoutMs: 90_000 }));
   expect(await option('quorum')).toEqual(['2', '2', '2']);
   expect(await option('failover-timeout')).toEqual(['90000', '90000', '90000']);

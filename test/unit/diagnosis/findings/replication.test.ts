@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, ServerFacts, UnreachableReason } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
+import { settleTimeMs } from '../../../../src/diagnosis/findings/settling';
 import {
   answering,
   changed,
@@ -228,6 +229,12 @@ test.each([
       ? { kind: 'advice' }
       : { repair: { kind: 'enlargeBacklog', bytes: megabytes * MB } },
   );
+});
+
+test('a single diagnosis measures again before it takes the current rate for too much for the backlog', () => {
+  const busy = changed(replication(), { n0: withEvidence({ counters: { ...counters, currentRate: MB } }) });
+  expect(rulesOf(busy)).toEqual(['small-backlog']);
+  expect(settleTimeMs(busy, busy, findingsOf(busy))).toBeGreaterThan(2000);
 });
 
 test('sentences name nodes and addresses', () => {

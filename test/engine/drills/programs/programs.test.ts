@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import type { Application } from '../../../../src/core/application';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { Spec } from '../../../../src/core/model/spec';
@@ -68,7 +69,7 @@ test(
   ALL,
   async () => {
     const t = await create('sentinel', 'valkey/valkey:9.1', quickFailover(2000));
-    const [program] = await startPrograms(t, 'ioredis');
+    const program = requireExisting((await startPrograms(t, 'ioredis'))[0]);
     const { monitor } = fixture;
     const timeline = new ActivityLogs(monitor);
     try {
@@ -82,7 +83,7 @@ test(
       const [impact] = report.programs;
       expect(impact).toMatchObject({ name: 'ioredis', outcome: 'back' });
       expect(impact?.node).not.toBe(master?.name);
-      if (program) expectSameTimes(program, impact, report.at);
+      expectSameTimes(program, impact, report.at);
       expect(timeline.latest(t.id, 100).flatMap(({ programs }) => programs ?? [])).toEqual([report]);
     } finally {
       timeline.dispose();
@@ -131,19 +132,37 @@ test('the command line reports on programs if it is asked to', { ...ALL, tags: [
   expect(stdout).toContain('Use a cluster client.');
 });
 
-/** The programs of each drill: those that should come back, and those with a usual mistake. */
-const JAVASCRIPT = {
+interface DrillPrograms {
+  /** The programs that should come back. */
+  readonly good: readonly string[];
+  /** The programs with a usual mistake. */
+  readonly bad: readonly string[];
+  /** What else the report must say. */
+  readonly details?: readonly Partial<ProgramImpact>[];
+}
+
+const JAVASCRIPT: DrillPrograms = {
   good: ['ioredis', 'node-redis'],
   bad: ['ioredis-fixed', 'node-redis-unhandled'],
+  // The unhandled error has ended it.
+  details: [{ name: 'node-redis-unhandled', ending: 'disconnected' }],
 };
-const PYTHON = { good: ['redis-py'], bad: ['redis-py-fixed'] };
-const STUCK = { good: ['ioredis-timeout'], bad: ['ioredis-stuck'] };
-const BULLMQ = { good: ['bullmq'], bad: [] };
+const PYTHON: DrillPrograms = { good: ['redis-py'], bad: ['redis-py-fixed'] };
+const STUCK: DrillPrograms = {
+  good: ['ioredis-timeout'],
+  bad: ['ioredis-stuck'],
+  details: [{ name: 'ioredis-stuck', ending: 'silent' }],
+};
+const BULLMQ: DrillPrograms = {
+  good: ['bullmq'],
+  bad: [],
+  details: [{ name: `bull:${btoa('{b}')}`, outcome: 'back' }],
+};
 
-describe.each<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
+describe.each<[Spec['shape'], string, Fault, DrillPrograms]>([
   ['sentinel', 'redis:8.6', 'kill', JAVASCRIPT],
   ['sentinel', 'redis:8.0', 'kill', PYTHON],
-  ['cluster', 'valkey/valkey:9.1', 'freeze', { ...JAVASCRIPT, bad: ['ioredis-fixed'] }],
+  ['cluster', 'valkey/valkey:9.1', 'freeze', { good: JAVASCRIPT.good, bad: ['ioredis-fixed'] }],
   ['cluster', 'redis:7.0', 'kill', JAVASCRIPT],
   ['cluster', 'redis:8.0', 'kill', PYTHON],
   ['sentinel', 'valkey/valkey:8.1', 'kill', BULLMQ],
@@ -169,9 +188,7 @@ describe.each<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
     for (const { name } of bad) expect(named(programs, name)?.outcome, name).toBe('gone');
     for (const { refusals } of programs ?? [])
       expect(new Set(refusals.map(({ node, code }) => node + code)).size).toBe(refusals.length);
-    if (kinds === BULLMQ) expect(named(programs, `bull:${btoa('{b}')}`)?.outcome).toBe('back');
-    if (kinds === STUCK) expect(named(programs, 'ioredis-stuck')?.ending).toBe('silent');
-    // The unhandled error has ended it.
-    if (kinds === JAVASCRIPT) expect(named(programs, 'node-redis-unhandled')?.ending).toBe('disconnected');
+    const { details = [] } = kinds;
+    expect(details.map(({ name = '' }) => named(programs, name))).toMatchObject(details);
   });
 });

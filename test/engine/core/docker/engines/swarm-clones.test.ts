@@ -30,6 +30,7 @@ describe.each([
     swarm = await Swarm.make(3, hostName);
     await copyImage(IMAGE, swarm.manager.host);
     await swarm.addContexts(config);
+    vi.stubEnv('DOCKER_CONFIG', config);
     window = new Fixture(testLog, { endpoint });
   }, 240_000);
   afterAll(async () => {
@@ -42,7 +43,6 @@ describe.each([
   test(`a machine that has only a later node is missed, and nothing is forgotten (${goAway})`, {
     timeout: 300_000,
   }, async () => {
-    vi.stubEnv('DOCKER_CONFIG', config);
     const up = ['up', 'shop', '--shape', 'cluster', '--masters', '2', '--replicas', '0', '--image', IMAGE];
     expect(await lab(...up, '--set', 'nodeTimeoutMs=1000')).toMatchObject({ code: 0 });
     const first = (await status()).nodes[0].name;
@@ -61,7 +61,15 @@ describe.each([
       (await status()).findings.map(({ what }: { what: string }) => what).join('\n');
     await expect.poll(findings, { timeout: 40_000 }).toContain(`The machine ${nameOf(3)} is not responding`);
     expect(await findings()).not.toContain('does not exist');
-    await lab('repair', 'shop', '--yes');
+    const repair = await lab('repair', 'shop', '--yes', '--json');
+    expect(repair.code, repair.stderr).toBe(1);
+    expect(JSON.parse(repair.stdout)).toMatchObject({
+      resolved: false,
+      repaired: [],
+      remaining: expect.arrayContaining([
+        expect.objectContaining({ kind: 'machine-away', repairable: false }),
+      ]),
+    });
     const known = await swarm.manager.docker('exec', first, 'redis-cli', '-p', '7000', 'cluster', 'info');
     expect(known).toContain('cluster_known_nodes:3');
     const refused = await lab('add', 'shop', 'replica', '--of', first);

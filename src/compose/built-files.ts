@@ -1,7 +1,8 @@
 /** The files that a Dockerfile copies into an image. `up` overlooks their changes unless it is told to build. */
 import { describeCopyInVolume, findMountOf as presentMountAt } from '../core/model/config/data-files';
-import { type ContainerMount, isWithinPath } from '../core/model/observed/evidence';
+import type { ContainerMount } from '../core/model/observed/evidence/container';
 import { type Text, text } from '../core/model/text';
+import { isWithinPath } from '../core/model/util/is-within-path';
 import { containerBaseName } from '../core/startup/container';
 import { containerFileName, serviceMountAt } from './read/container-files';
 import { declaredImageOf } from './read/dockerfile';

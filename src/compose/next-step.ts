@@ -7,8 +7,8 @@
  */
 
 import { findMountOf, isAnonymousVolume } from '../core/model/config/data-files';
-import { isWithinPath } from '../core/model/observed/evidence';
 import type { ComposePatch, DataRetention, PatchRolloutStep } from '../core/model/observed/next-start';
+import { isWithinPath } from '../core/model/util/is-within-path';
 import { configFileVolume, toForwardSlashes } from './built-files';
 import { changedServiceKeys, differingKeys } from './read/compare-readings';
 import type { ComposeProject, ComposeService } from './read/model';

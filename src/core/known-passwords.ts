@@ -5,7 +5,7 @@
 
 import { maskSecrets } from './model/mask';
 import { createPasswordMasker, isOrdinaryWord, wordsInNames } from './model/mask-values';
-import type { ServerLogEntry } from './model/observed/evidence';
+import type { ServerLogEntry } from './model/observed/evidence/log';
 import { parseLog } from './model/parse/parse-log';
 import { passwordForSentinels } from './model/secrets';
 

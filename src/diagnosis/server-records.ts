@@ -1,4 +1,4 @@
-import type { AclLogEntry } from '../core/model/observed/evidence';
+import type { AclLogEntry } from '../core/model/observed/evidence/access';
 import { type EvidenceLine, evidenceLine, observationLine } from '../core/model/rules/rule';
 import type { NodeSnapshot } from '../core/model/snapshot';
 

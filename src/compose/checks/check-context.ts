@@ -3,7 +3,7 @@
 import { hasAllKeysOf, shareReplicationHistory } from '../../core/model/copies/compare-replies';
 import { lacks, type ServerCapability } from '../../core/model/images/server-capabilities';
 import { serverVersionOf, versionInTag } from '../../core/model/images/server-version';
-import type { ServerAuthRules } from '../../core/model/observed/evidence';
+import type { ServerAuthRules } from '../../core/model/observed/evidence/auth-rules';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
 import type { RuleId } from '../../core/model/rules/rule-id';

@@ -1,9 +1,9 @@
 /** Mistakes in a service's own definition, which each new container has again. */
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
-import { isWithinPath } from '../../core/model/observed/evidence';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
 import { text } from '../../core/model/text';
 import { keyCountOf } from '../../core/model/topology';
+import { isWithinPath } from '../../core/model/util/is-within-path';
 import { type SourceSpan, spanOf } from '../../core/startup/traced';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import { changeSetting } from '../change';

@@ -3,8 +3,9 @@
  * the write. A running server shows which case applies, so these checks are only for files that are judged by
  * themselves.
  */
-import { isWithinPath } from '../../core/model/observed/evidence';
+
 import { type Text, text } from '../../core/model/text';
+import { isWithinPath } from '../../core/model/util/is-within-path';
 import { containerBaseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
 import type { ComposeProblem, ProblemDetails } from '../problem';

@@ -2,7 +2,8 @@
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { parseConfigNumber } from '../../core/model/config/directives';
-import type { MonitoredMasterEvidence, SettingName } from '../../core/model/observed/evidence';
+import type { MonitoredMasterEvidence } from '../../core/model/observed/evidence/sentinel';
+import type { SettingName } from '../../core/model/observed/evidence/settings';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';

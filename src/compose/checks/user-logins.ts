@@ -1,13 +1,12 @@
 /** The login that a replica or sentinel needs at a master with ACL users. */
 
 import { aclPermits } from '../../core/model/config/acl-rules';
+import { findLoginProblem, type MaskedLogin } from '../../core/model/observed/evidence/auth-rules';
 import {
-  findLoginProblem,
-  type MaskedLogin,
   REPLICA_COMMANDS,
   SENTINEL_COMMANDS,
   WRITE_COMMANDS,
-} from '../../core/model/observed/evidence';
+} from '../../core/model/observed/evidence/required-commands';
 import { type Word, wordOf } from '../../core/startup/traced';
 import { isKnownWord } from '../../core/startup/unknown-text';
 import { chooseLogin } from '../../diagnosis/repair-plans/choose-login';

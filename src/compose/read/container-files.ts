@@ -1,6 +1,7 @@
 /** The files that a service's container has when it is created anew. */
-import { isWithinPath } from '../../core/model/observed/evidence';
+
 import { getOrCreate } from '../../core/model/util/collections';
+import { isWithinPath } from '../../core/model/util/is-within-path';
 import { containerBaseName, type FileState, resolveContainerPath } from '../../core/startup/container';
 import { cachedFileContent, toFileContent } from '../../core/startup/content';
 import {

@@ -1,5 +1,5 @@
 import type { ActivityEntry, ActivityKind, ActivityTopic } from '../model/activity-entry';
-import type { ServerLogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { countSlots, formatSlots, mergeSlotRanges, type SlotRange } from '../model/slot-ranges';
 import type { TopologySnapshot } from '../model/snapshot';
 import { nameList, type Text, text } from '../model/text';

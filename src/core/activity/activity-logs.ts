@@ -6,7 +6,7 @@ import type { ActivityChange, ActivityEntry } from '../model/activity-entry';
 import { debugOnError, errorMessage, warnOnError } from '../model/failure';
 import { topologyHealth } from '../model/health/topology-health';
 import { type DataLoss, isZeroLoss } from '../model/losses/data-loss';
-import type { ServerLogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { MAX_LOG_LINES, parseLog } from '../model/parse/parse-log';
 import { flatReplyToMap } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';

@@ -1,6 +1,6 @@
 import { peersOf } from '../model/cluster-facts';
 import { formatDuration } from '../model/format';
-import type { ServerLogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { majorityOf } from '../model/sizes';
 import type { ClusterView } from '../model/snapshot';
 import type { Text } from '../model/text';

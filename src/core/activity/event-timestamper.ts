@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServerLogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { getOrCreate } from '../model/util/collections';
 import type { ActivityEvent, ExplainSources } from './activity-event';
 

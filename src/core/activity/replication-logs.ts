@@ -4,7 +4,7 @@ import type { Engine } from '../docker/engine';
 import { debugOnError } from '../model/failure';
 import type { Log } from '../model/log';
 import { parseReplicationLog, REPLICATION_LINE, type ReplicationLogs } from '../model/losses/replication-log';
-import type { ServerLogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { parseLog } from '../model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { hasContainer, otherNodesInContainer } from '../model/topology';

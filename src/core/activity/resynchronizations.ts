@@ -1,5 +1,5 @@
 import { formatBytes } from '../model/format';
-import type { ServerLogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence/log';
 import type { NodeSnapshot, SyncCounters } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf } from '../model/topology';

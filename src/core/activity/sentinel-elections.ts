@@ -1,6 +1,6 @@
 import { hasDownFlag } from '../model/answers/peer-reports';
 import { formatBytes, formatDuration } from '../model/format';
-import type { ServerLogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { majorityOf } from '../model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';

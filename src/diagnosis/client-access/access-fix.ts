@@ -19,7 +19,7 @@ import type {
   ClientOrigin,
   NodeAccessFix,
 } from '../../core/model/observed/client-access';
-import type { SettingName } from '../../core/model/observed/evidence';
+import type { SettingName } from '../../core/model/observed/evidence/settings';
 import { quoteConfigArg } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

@@ -1,5 +1,5 @@
 import { ANNOUNCED_LOOPBACK, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
-import type { PortBinding } from '../../core/model/observed/evidence';
+import type { PortBinding } from '../../core/model/observed/evidence/container';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
 import { type ClientWalk, findReachableAddress } from './client-route';

@@ -3,8 +3,12 @@ import type { Engine } from '../../core/docker/engine';
 import { openTunnel } from '../../core/docker/exec/exec';
 import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
-import type { ConfigEvidence, MisannouncedEvidence, StrandedKeys } from '../../core/model/observed/evidence';
-import type { ClusterEvidence } from '../../core/model/observed/evidence/cluster';
+import type {
+  ClusterEvidence,
+  MisannouncedEvidence,
+  StrandedKeys,
+} from '../../core/model/observed/evidence/cluster';
+import type { ConfigEvidence } from '../../core/model/observed/evidence/data-node';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { sourceCan } from '../../core/model/sources';

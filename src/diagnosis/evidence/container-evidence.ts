@@ -8,13 +8,9 @@ import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import { bundledModuleLines } from '../../core/model/config/bundled-modules';
 import { searchVersionNeedsRelay } from '../../core/model/config/loopback-relay';
 import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
-import type {
-  CertificateEvidence,
-  ContainerEvidence,
-  ModulesEvidence,
-  NetworkEvidence,
-} from '../../core/model/observed/evidence';
+import type { ContainerEvidence, NetworkEvidence } from '../../core/model/observed/evidence/container';
 import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
+import type { CertificateEvidence, ModulesEvidence } from '../../core/model/observed/evidence/engine';
 import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { NODE_CERTIFICATE } from '../../topologies/server-config/tls';

@@ -1,7 +1,10 @@
 import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
-import type { ConfigEvidence, ReplicationCounters } from '../../core/model/observed/evidence';
 import type { ClusterEvidence } from '../../core/model/observed/evidence/cluster';
-import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
+import type {
+  ConfigEvidence,
+  DataNodeEvidence,
+  ReplicationCounters,
+} from '../../core/model/observed/evidence/data-node';
 import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';

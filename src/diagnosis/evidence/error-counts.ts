@@ -1,4 +1,4 @@
-import type { ErrorCounts } from '../../core/model/observed/evidence';
+import type { ErrorCounts } from '../../core/model/observed/evidence/access';
 
 /** Each connection of our own sends one PING before it logs in. */
 const OWN_NOAUTH_ERRORS = 2;

@@ -3,10 +3,10 @@ import {
   isReplacementFor,
   nameBeforeSetAside,
 } from '../../core/docker/containers/container-row';
-import { isWithinPath, type LeftoverContainer } from '../../core/model/observed/evidence';
 import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
-import type { EngineEvidence } from '../../core/model/observed/evidence/engine';
+import type { EngineEvidence, LeftoverContainer } from '../../core/model/observed/evidence/engine';
 import type { NodeSnapshot } from '../../core/model/snapshot';
+import { isWithinPath } from '../../core/model/util/is-within-path';
 
 /** The container that an interrupted recreation of a node's container has left; undefined if there is none. */
 export function findLeftoverContainer(

@@ -3,7 +3,7 @@ import type { Engine } from '../../core/docker/engine';
 import { readModifiedAt, readPlainFile } from '../../core/docker/files/files';
 import { wouldLookupBlock } from '../../core/docker/networks/name-lookups';
 import { isIpAddress } from '../../core/model/addresses/addresses';
-import type { DnsLookupEvidence } from '../../core/model/observed/evidence';
+import type { DnsLookupEvidence } from '../../core/model/observed/evidence/engine';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, replicationOf, sentinelViewsOf } from '../../core/model/topology';
 import { isNodeHostname, settingValueOf } from '../links/link-ends';

@@ -1,5 +1,5 @@
 import type { inspectContainer } from '../../core/docker/containers/containers';
-import type { ContainerMount } from '../../core/model/observed/evidence';
+import type { ContainerMount } from '../../core/model/observed/evidence/container';
 
 export type InspectedContainer = Awaited<ReturnType<typeof inspectContainer>>;
 

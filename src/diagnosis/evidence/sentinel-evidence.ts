@@ -1,10 +1,10 @@
 import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
 import { parseDirectives } from '../../core/model/config/directives';
-import { pickObservedSettings } from '../../core/model/observed/evidence';
 import type { AccessEvidence } from '../../core/model/observed/evidence/access';
 import type { SentinelEvidence } from '../../core/model/observed/evidence/sentinel';
 import type { ServerEvidence } from '../../core/model/observed/evidence/server';
+import { pickObservedSettings } from '../../core/model/observed/evidence/settings';
 import { parseSentinelFile } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';

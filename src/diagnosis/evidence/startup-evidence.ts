@@ -1,5 +1,5 @@
 import type { Startup } from '../../core/docker/servers/read-startup';
-import type { ObservedSettings } from '../../core/model/observed/evidence';
+import type { ObservedSettings } from '../../core/model/observed/evidence/settings';
 import type { StartupEvidence } from '../../core/model/observed/evidence/startup';
 import { pickStartupChoices } from '../../core/model/rules/owners-choice';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';

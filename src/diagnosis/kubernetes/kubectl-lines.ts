@@ -1,9 +1,10 @@
 // The commands that we print for servers in pods. We never run them.
-import { isWithinPath } from '../../core/model/observed/evidence';
+
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import { shellCommandLine } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
+import { isWithinPath } from '../../core/model/util/is-within-path';
 
 /** Only a command that reads input gets `-i`: with it, kubectl would swallow the lines that are pasted after it. */
 export const kubectlExecLine = ({ kubectl, name, container }: PodFacts, readsInput = false): string =>

@@ -9,7 +9,7 @@ import {
   findLoginProblem,
   type MaskedLogin,
   type ServerAuthRules,
-} from '../../core/model/observed/evidence';
+} from '../../core/model/observed/evidence/auth-rules';
 import { observationLine } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -1,7 +1,8 @@
 // The links between nodes, and what each end is configured to do.
 
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
-import type { LoginProblem, SettingName } from '../../core/model/observed/evidence';
+import type { LoginProblem } from '../../core/model/observed/evidence/auth-rules';
+import type { SettingName } from '../../core/model/observed/evidence/settings';
 import { isPodHost } from '../../core/model/observed/pod-facts';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
 import {

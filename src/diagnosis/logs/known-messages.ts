@@ -1,4 +1,4 @@
-import type { SettingName } from '../../core/model/observed/evidence';
+import type { SettingName } from '../../core/model/observed/evidence/settings';
 import { type Text, text } from '../../core/model/text';
 
 /** What a log message means. Valkey says "primary" where Redis says "master". */

@@ -1,4 +1,4 @@
-import type { ServerLogEntry } from '../../core/model/observed/evidence';
+import type { ServerLogEntry } from '../../core/model/observed/evidence/log';
 import {
   entriesAfter,
   lastRunEntries,

@@ -4,7 +4,7 @@ import { isMasterReportedByPeer } from '../../core/model/cluster-facts';
 import { hasAllKeysOf } from '../../core/model/copies/compare-replies';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
-import { isWithinPath, type MisannouncedEvidence } from '../../core/model/observed/evidence';
+import type { MisannouncedEvidence } from '../../core/model/observed/evidence/cluster';
 import { classifyAddress } from '../../core/model/rules/address-kind';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -18,6 +18,7 @@ import {
   topologyStructure,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
+import { isWithinPath } from '../../core/model/util/is-within-path';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { planPromotions } from '../../topologies/failover/plan-failover';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';

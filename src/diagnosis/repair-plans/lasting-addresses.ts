@@ -6,7 +6,7 @@ import { isIpAddress } from '../../core/model/addresses/addresses';
 import { lastEighthOfSubnet } from '../../core/model/addresses/subnets';
 import { lacks } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
-import type { NetworkEvidence } from '../../core/model/observed/evidence';
+import type { NetworkEvidence } from '../../core/model/observed/evidence/container';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeAt } from '../../core/model/topology';

@@ -2,7 +2,7 @@ import { isIpAddress } from '../../core/model/addresses/addresses';
 import { moduleCleanupEntryPoint } from '../../core/model/config/bundled-modules';
 import { describeCopyInVolume, findMountOf, isAnonymousVolume } from '../../core/model/config/data-files';
 import { canonicalDirectiveName } from '../../core/model/config/directives';
-import type { ContainerMount } from '../../core/model/observed/evidence';
+import type { ContainerMount } from '../../core/model/observed/evidence/container';
 import { quoteShellArg, splitConfigLine } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';

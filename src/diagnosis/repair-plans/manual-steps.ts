@@ -1,7 +1,7 @@
 /** The steps that the user can run in place of a repair that we refuse, and how they are written for a POSIX shell. */
 
 import type { NodeRef } from '../../core/model/node-ref';
-import type { ClientEvidence } from '../../core/model/observed/evidence';
+import type { ClientEvidence } from '../../core/model/observed/evidence/server';
 import { quoteShellArg, shellCommandLine } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';

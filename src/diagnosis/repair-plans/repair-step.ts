@@ -5,7 +5,7 @@ import type { SaveObstacle } from '../../core/model/config/saving';
 import { shortContainerId } from '../../core/model/format';
 import { MASK, maskCommand } from '../../core/model/mask';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { BundledModules } from '../../core/model/observed/evidence';
+import type { BundledModules } from '../../core/model/observed/evidence/engine';
 import { formatSlots, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

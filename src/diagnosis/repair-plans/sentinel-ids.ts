@@ -1,6 +1,6 @@
-import { isWithinPath } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
+import { isWithinPath } from '../../core/model/util/is-within-path';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';

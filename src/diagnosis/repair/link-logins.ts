@@ -9,7 +9,11 @@ import {
   sentinelLines,
 } from '../../core/model/config/directives';
 import type { ServerSettings } from '../../core/model/config/server-settings';
-import { REPLICA_COMMANDS, SENTINEL_COMMANDS, WRITE_COMMANDS } from '../../core/model/observed/evidence';
+import {
+  REPLICA_COMMANDS,
+  SENTINEL_COMMANDS,
+  WRITE_COMMANDS,
+} from '../../core/model/observed/evidence/required-commands';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readSettings } from '../../topologies/nodes/server-settings';

@@ -3,7 +3,7 @@ import { ownSlots } from '../../core/model/cluster-facts';
 import { type AclUserOptions, dataUserLines, sentinelUserLines } from '../../core/model/config/acl';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import type { ServerVersion } from '../../core/model/images/server-version';
-import type { BundledModules } from '../../core/model/observed/evidence';
+import type { BundledModules } from '../../core/model/observed/evidence/engine';
 import { quoteConfigArg } from '../../core/model/quoting';
 import type { SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';

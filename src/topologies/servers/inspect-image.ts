@@ -19,7 +19,7 @@ import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
 import { CHOOSE_OFFICIAL_IMAGE } from '../../core/model/images/official-images';
 import { parseServerVersion, type ServerVersion } from '../../core/model/images/server-version';
-import type { BundledModules } from '../../core/model/observed/evidence';
+import type { BundledModules } from '../../core/model/observed/evidence/engine';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';

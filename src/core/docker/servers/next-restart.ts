@@ -1,8 +1,8 @@
 /** Works out what an existing container would start, from the files that it has now. */
 import { posix } from 'node:path';
 import { parseDirectives } from '../../model/config/directives';
-import { isWithinPath } from '../../model/observed/evidence';
 import { getOrCreate } from '../../model/util/collections';
+import { isWithinPath } from '../../model/util/is-within-path';
 import { type ContainerDefinition, containerBaseName, parseAssignment } from '../../startup/container';
 import { cachedFileContent } from '../../startup/content';
 import { guessFromCommand, guessFromScript, type ServerGuess } from '../../startup/guess';

@@ -1,7 +1,7 @@
 import type Dockerode from 'dockerode';
 import { moduleCleanupEntryPoint } from '../../model/config/bundled-modules';
 import { errorMessage, Failure, throwIfCancelled } from '../../model/failure';
-import type { BundledModules } from '../../model/observed/evidence';
+import type { BundledModules } from '../../model/observed/evidence/engine';
 import { LockLost } from '../../model/operation-context';
 import { text } from '../../model/text';
 import { userAction } from '../../model/user-actions';

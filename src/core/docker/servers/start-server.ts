@@ -9,7 +9,7 @@ import {
 import { DATA_CONF_PATH } from '../../model/config/node-paths';
 import { withMastersShardIds } from '../../model/config/shard-ids';
 import { Failure, withAdvice } from '../../model/failure';
-import type { BundledModules } from '../../model/observed/evidence';
+import type { BundledModules } from '../../model/observed/evidence/engine';
 import { sharesNetwork } from '../../model/spec';
 import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';

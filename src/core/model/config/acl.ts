@@ -1,6 +1,6 @@
 import { supports } from '../images/server-capabilities';
 import type { ServerVersion } from '../images/server-version';
-import type { ServerAuthRules } from '../observed/evidence';
+import type { ServerAuthRules } from '../observed/evidence/auth-rules';
 import { configString } from '../quoting';
 import { passwordForSentinels, passwordProblem, SENTINEL_ADMIN } from '../secrets';
 import { type AppRights, type Shape, USER_NAMES, type UserName, type UserPasswords } from '../spec';

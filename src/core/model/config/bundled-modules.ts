@@ -4,7 +4,7 @@
  * would load them twice and exit (redis/redis#14178), so they must be removed from the file first.
  */
 
-import type { BundledModules } from '../observed/evidence';
+import type { BundledModules } from '../observed/evidence/engine';
 
 const SERVER_EXECUTABLE = /(^|\/)(redis|valkey)-server$/;
 

@@ -1,9 +1,11 @@
-import { type ContainerMount, isWithinPath, type ServerDataFile } from '../observed/evidence';
+import type { ContainerMount } from '../observed/evidence/container';
 import type { DataNodeEvidence } from '../observed/evidence/data-node';
+import type { ServerDataFile } from '../observed/evidence/engine';
 import type { ServerEvidence } from '../observed/evidence/server';
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { observedRole } from '../topology';
+import { isWithinPath } from '../util/is-within-path';
 
 /** The mount through which a path of a container leads, which is the innermost one. */
 export const findMountOf = (path: string, mounts: readonly ContainerMount[]): ContainerMount | undefined =>

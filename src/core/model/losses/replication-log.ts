@@ -1,7 +1,7 @@
 /** What a server's log tells of its replication streams. Times are the server's, in ms since 1970. */
 
 import type { StreamPosition } from '../copies/copy';
-import type { ServerLogEntry } from '../observed/evidence';
+import type { ServerLogEntry } from '../observed/evidence/log';
 import type { TopologySnapshot } from '../snapshot';
 import { forksInReplies, type StreamFork } from './stream-forks';
 

@@ -1,4 +1,4 @@
-import type { ServerLogEntry } from '../observed/evidence';
+import type { ServerLogEntry } from '../observed/evidence/log';
 
 export type ServerLog = readonly ServerLogEntry[];
 

@@ -1,5 +1,5 @@
 import { MASK, maskSecrets } from '../mask';
-import type { ServerLogEntry } from '../observed/evidence';
+import type { ServerLogEntry } from '../observed/evidence/log';
 
 /** Enough to reach back to the start of a crash report. */
 export const MAX_LOG_LINES = 500;

@@ -1,5 +1,5 @@
 import { parseDirectives, sentinelLines } from '../config/directives';
-import type { SentinelFileEvidence } from '../observed/evidence';
+import type { SentinelFileEvidence } from '../observed/evidence/sentinel';
 import type { SentinelEntry, SentinelPeer, SentinelReplica, SentinelView } from '../snapshot';
 import { asArray } from '../util/json';
 

@@ -3,7 +3,7 @@
  * files, so it is made only if the finding is named. What cannot work or loses all data is no choice, whoever wrote it.
  */
 import { canonicalDirectiveName } from '../config/directives';
-import { OWNER_CHOICE_SETTINGS, type StartupChoices } from '../observed/evidence';
+import { OWNER_CHOICE_SETTINGS, type StartupChoices } from '../observed/evidence/startup';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Finding } from './rule';
 

@@ -1,5 +1,5 @@
 import { clusterViewOf } from '../cluster-facts';
-import type { FoundStrandedKeys } from '../observed/evidence';
+import type { FoundStrandedKeys } from '../observed/evidence/cluster';
 import { includesSlot } from '../slot-ranges';
 import type { NodeSnapshot } from '../snapshot';
 import { observedRole } from '../topology';

@@ -3,13 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseServerAccess } from '../../model/config/acl';
 import { aclPermits } from '../../model/config/acl-rules';
 import { lacks, supports } from '../../model/images/server-capabilities';
+import type { DeniedCommands } from '../../model/observed/evidence/access';
+import type { ServerAuthRules } from '../../model/observed/evidence/auth-rules';
 import {
-  type DeniedCommands,
   REPLICA_COMMANDS,
   SENTINEL_COMMANDS,
-  type ServerAuthRules,
   WRITE_COMMANDS,
-} from '../../model/observed/evidence';
+} from '../../model/observed/evidence/required-commands';
 import { NodeConnection } from '../connection';
 import type { ServerTarget } from '../dial';
 import { ServerError } from '../reply';

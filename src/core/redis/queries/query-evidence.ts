@@ -1,16 +1,15 @@
-import {
-  type ConfigEvidence,
-  type MonitoredMasterEvidence,
-  pickObservedSettings,
-  type ReplicationCounters,
-  SENTINEL_PEER_COMMANDS,
-  type ServerAuthRules,
-  type SlotKeys,
-} from '../../model/observed/evidence';
 import type { AccessEvidence } from '../../model/observed/evidence/access';
-import type { DataNodeEvidence } from '../../model/observed/evidence/data-node';
-import type { SentinelEvidence } from '../../model/observed/evidence/sentinel';
+import type { ServerAuthRules } from '../../model/observed/evidence/auth-rules';
+import type { SlotKeys } from '../../model/observed/evidence/cluster';
+import type {
+  ConfigEvidence,
+  DataNodeEvidence,
+  ReplicationCounters,
+} from '../../model/observed/evidence/data-node';
+import { SENTINEL_PEER_COMMANDS } from '../../model/observed/evidence/required-commands';
+import type { MonitoredMasterEvidence, SentinelEvidence } from '../../model/observed/evidence/sentinel';
 import type { ServerEvidence } from '../../model/observed/evidence/server';
+import { pickObservedSettings } from '../../model/observed/evidence/settings';
 import { needsClusterRefresh, parseTimeSeriesUse } from '../../model/observed/time-series';
 import { commandCounts } from '../../model/parse/client-list';
 import { type Info, parseInfo } from '../../model/parse/info';

@@ -1,4 +1,5 @@
-import type { AclLogEntry, ErrorCounts, MisdirectedCommandCounts } from '../../model/observed/evidence';
+import type { AclLogEntry, ErrorCounts } from '../../model/observed/evidence/access';
+import type { MisdirectedCommandCounts } from '../../model/observed/evidence/data-node';
 import { commandCounts, parseClientList } from '../../model/parse/client-list';
 import type { Info } from '../../model/parse/info';
 import { flatRepliesToMaps } from '../../model/parse/sentinel';

@@ -1,6 +1,6 @@
 import { supports } from '../../model/images/server-capabilities';
 import { type ServerVersion, serverVersionOf } from '../../model/images/server-version';
-import type { SlotKeys, StrandedKeys } from '../../model/observed/evidence';
+import type { SlotKeys, StrandedKeys } from '../../model/observed/evidence/cluster';
 import { parseClusterNodes } from '../../model/parse/cluster-nodes';
 import { parseInfo, parseServerFacts } from '../../model/parse/info';
 import { parseSlotJobs } from '../../model/parse/slot-jobs';

@@ -1,6 +1,6 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import { ownSlots, peersById, selfPeer } from '../../../core/model/cluster-facts';
-import type { MisannouncedEvidence } from '../../../core/model/observed/evidence';
+import type { MisannouncedEvidence } from '../../../core/model/observed/evidence/cluster';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
 import { evidenceLine, idsOf, observationLine, oncePerSnapshot } from '../../../core/model/rules/rule';
 import {

@@ -1,13 +1,14 @@
 import { formatBytes } from '../../../core/model/format';
 import { joinFirstNames, joinNames } from '../../../core/model/node-names';
 import { isPaused } from '../../../core/model/node-presence';
-import { isWithinPath, type ModulesEvidence } from '../../../core/model/observed/evidence';
+import type { ModulesEvidence } from '../../../core/model/observed/evidence/engine';
 import { evidenceLine, idsOf, observationLine, reconnectRemedy } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence, symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerStatusOf, processFactsOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
+import { isWithinPath } from '../../../core/model/util/is-within-path';
 import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../../topologies/server-config/tls';
 import { HOST_NETWORK, networksOf } from '../../networks';
 import { withRecreationWarning } from '../../restart-advice';

@@ -1,6 +1,6 @@
 import { dataFilesOf } from '../../../core/model/config/data-files';
 import { joinFirstNames } from '../../../core/model/node-names';
-import type { ServerDataFile } from '../../../core/model/observed/evidence';
+import type { ServerDataFile } from '../../../core/model/observed/evidence/engine';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';

@@ -1,6 +1,6 @@
 import { formatBytes } from '../../../core/model/format';
 import { sustainedLagBytes } from '../../../core/model/health/replica-progress';
-import type { ServerLogEntry } from '../../../core/model/observed/evidence';
+import type { ServerLogEntry } from '../../../core/model/observed/evidence/log';
 import { evidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';

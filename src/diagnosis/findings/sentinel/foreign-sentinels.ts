@@ -1,6 +1,6 @@
 import { hasDownFlag } from '../../../core/model/answers/peer-reports';
 import { joinFirstNames } from '../../../core/model/node-names';
-import type { ForeignSentinel } from '../../../core/model/observed/evidence';
+import type { ForeignSentinel } from '../../../core/model/observed/evidence/sentinel';
 import { evidenceLine, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';

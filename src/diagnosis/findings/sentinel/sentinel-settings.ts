@@ -1,7 +1,7 @@
 import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { formatDuration } from '../../../core/model/format';
 import { joinNames } from '../../../core/model/node-names';
-import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence';
+import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence/sentinel';
 import type { Repair } from '../../../core/model/rules/remedy';
 import { bringBackRemedy, evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';

@@ -1,6 +1,6 @@
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { joinNames } from '../../../core/model/node-names';
-import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence';
+import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence/sentinel';
 import {
   type EvidenceLine,
   evidenceLine,

@@ -3,7 +3,7 @@ import {
   REPLICA_COMMANDS,
   SENTINEL_COMMANDS,
   SENTINEL_PEER_COMMANDS,
-} from '../../../core/model/observed/evidence';
+} from '../../../core/model/observed/evidence/required-commands';
 import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';

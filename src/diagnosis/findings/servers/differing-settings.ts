@@ -1,5 +1,5 @@
 import { joinFirstNames } from '../../../core/model/node-names';
-import type { SettingName } from '../../../core/model/observed/evidence';
+import type { SettingName } from '../../../core/model/observed/evidence/settings';
 import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';

@@ -1,7 +1,7 @@
 /** Rules for the leftovers of our own operations that were interrupted, or could not safely finish. */
 
 import { joinFirstNames, joinNames } from '../../../core/model/node-names';
-import type { LeftoverContainer } from '../../../core/model/observed/evidence';
+import type { LeftoverContainer } from '../../../core/model/observed/evidence/engine';
 import { HOLD_VALUES } from '../../../core/model/observed/hold';
 import { quoteShellArg } from '../../../core/model/quoting';
 import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';

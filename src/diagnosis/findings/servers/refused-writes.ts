@@ -1,5 +1,5 @@
 import { memoryPressure } from '../../../core/model/answers/refusals';
-import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
+import { WRITE_COMMANDS } from '../../../core/model/observed/evidence/required-commands';
 import { evidenceLine, observationLine } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';

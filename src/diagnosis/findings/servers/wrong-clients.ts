@@ -1,5 +1,5 @@
 import { joinFirstNames } from '../../../core/model/node-names';
-import type { MisdirectedCommandCounts } from '../../../core/model/observed/evidence';
+import type { MisdirectedCommandCounts } from '../../../core/model/observed/evidence/data-node';
 import { idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';

@@ -3,7 +3,7 @@ import { failoverConditionLines, healthHeadline } from '../../../../src/cli/topo
 import { aclPermits } from '../../../../src/core/model/config/acl-rules';
 import { outageOf } from '../../../../src/core/model/health/outage';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
-import type { AclLogEntry } from '../../../../src/core/model/observed/evidence';
+import type { AclLogEntry } from '../../../../src/core/model/observed/evidence/access';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { type ObservedSettings, pickObservedSettings } from '../../../../src/core/model/observed/evidence';
+import {
+  type ObservedSettings,
+  pickObservedSettings,
+} from '../../../../src/core/model/observed/evidence/settings';
 import { rootCausesIn } from '../../../../src/core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';

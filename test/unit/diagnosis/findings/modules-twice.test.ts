@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ModulesEvidence } from '../../../../src/core/model/observed/evidence';
+import type { ModulesEvidence } from '../../../../src/core/model/observed/evidence/engine';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { StartupChoices } from '../../../../src/core/model/observed/evidence';
+import type { StartupChoices } from '../../../../src/core/model/observed/evidence/startup';
 import { isOwnersChoice, pickStartupChoices } from '../../../../src/core/model/rules/owners-choice';
 import { findingToRepair } from '../../../../src/core/model/rules/rule';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';

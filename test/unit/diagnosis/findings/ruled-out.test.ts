@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ObservedSettings } from '../../../../src/core/model/observed/evidence';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
+import type { ObservedSettings } from '../../../../src/core/model/observed/evidence/settings';
 import { parseLog } from '../../../../src/core/model/parse/parse-log';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ServerAuthRules } from '../../../../src/core/model/observed/evidence';
+import type { ServerAuthRules } from '../../../../src/core/model/observed/evidence/auth-rules';
 import { parseSentinelFile } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';

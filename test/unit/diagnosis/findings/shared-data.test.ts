@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ContainerMount, ObservedSettings } from '../../../../src/core/model/observed/evidence';
+import type { ContainerMount } from '../../../../src/core/model/observed/evidence/container';
+import type { ObservedSettings } from '../../../../src/core/model/observed/evidence/settings';
 import { render } from '../../../../src/core/model/text';
 import {
   changed,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { StrandedKeys } from '../../../../src/core/model/observed/evidence';
+import type { StrandedKeys } from '../../../../src/core/model/observed/evidence/cluster';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ContainerEvidence } from '../../../../src/core/model/observed/evidence';
+import type { ContainerEvidence } from '../../../../src/core/model/observed/evidence/container';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ContainerEvidence } from '../../../../src/core/model/observed/evidence';
+import type { ContainerEvidence } from '../../../../src/core/model/observed/evidence/container';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';

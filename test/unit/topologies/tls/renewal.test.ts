@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { expect, test } from 'vitest';
-import type { CertificateEvidence } from '../../../../src/core/model/observed/evidence';
+import type { CertificateEvidence } from '../../../../src/core/model/observed/evidence/engine';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';

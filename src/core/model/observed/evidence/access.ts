@@ -1,4 +1,4 @@
-import type { AclLogEntry, DeniedCommands, ErrorCounts, ServerAuthRules } from '../evidence';
+import type { ServerAuthRules } from './auth-rules';
 
 /** Whom a server admits and what it has refused, from ACL LIST, ACL LOG, INFO and the TLS handshake. */
 export interface AccessEvidence {
@@ -14,3 +14,25 @@ export interface AccessEvidence {
   /** Whether the certificate that it presented to us may not be used by a client. Undefined without TLS. */
   readonly isCertificateForServersOnly?: boolean | undefined;
 }
+
+/** Those of the commands in `required-commands.ts` that a user may not run. */
+export interface DeniedCommands {
+  readonly user: string;
+  readonly commands: readonly string[];
+}
+
+export interface AclLogEntry {
+  readonly reason: 'auth' | 'command' | 'channel';
+  /** The command or channel, in lower case. */
+  readonly object: string;
+  /** Undefined for a failed login. */
+  readonly user: string | undefined;
+  /** Where the latest attempt came from. */
+  readonly host: string;
+  readonly count: number;
+  /** The time since the latest attempt. */
+  readonly ageSeconds: number;
+}
+
+/** Refused connections, logins and commands, by their field in INFO. */
+export type ErrorCounts = Readonly<Record<string, number>>;

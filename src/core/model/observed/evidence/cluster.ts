@@ -1,5 +1,3 @@
-import type { MisannouncedEvidence, SlotKeys, StrandedKeys } from '../evidence';
-
 /**
  * The facts that a data node has in addition if cluster mode is on, from counting its keys and dialing its addresses.
  */
@@ -17,3 +15,26 @@ export interface ClusterEvidence {
   /** Whether a container beside it runs `--cluster create` for all nodes, without replicas. */
   readonly isMeantAsMaster?: boolean | undefined;
 }
+
+/** The address a node announces, and what is there instead of the node. */
+export interface MisannouncedEvidence {
+  readonly ip: string;
+  readonly port: number;
+  /** Quotes whoever answered there, or the connection error. */
+  readonly met: string;
+}
+
+export interface SlotKeys {
+  readonly slot: number;
+  readonly keys: number;
+}
+
+export interface FoundStrandedKeys {
+  readonly kind: 'found';
+  readonly keys: number;
+  /** Undefined if the server does not tell in which slots they are. */
+  readonly slots: readonly SlotKeys[] | undefined;
+}
+
+/** `moving`: a migration may explain such keys. `unknown`: the server did not count them. */
+export type StrandedKeys = FoundStrandedKeys | { readonly kind: 'none' | 'moving' | 'unknown' };

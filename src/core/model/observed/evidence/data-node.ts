@@ -1,5 +1,5 @@
-import type { ConfigEvidence, MisdirectedCommandCounts, ReplicationCounters } from '../evidence';
 import type { TimeSeriesUse } from '../time-series';
+import type { MaskedLogin, ServerAuthRules } from './auth-rules';
 
 /** The facts about a master or replica that responds, from INFO, CONFIG GET and MODULE LIST. */
 export interface DataNodeEvidence {
@@ -28,4 +28,53 @@ export interface DataNodeEvidence {
   readonly writesPaused?: boolean | 'unknown' | undefined;
   /** Whether the engine runs on another machine, so that ports published on its loopback address are out of reach. */
   readonly engineIsAway?: boolean | undefined;
+}
+
+/** How many commands a server has refused since it started, because their clients took it for something else. */
+export interface MisdirectedCommandCounts {
+  /** Requests for the map of a cluster, while cluster mode is off. */
+  readonly cluster: number;
+  /** Writes while it was a replica. */
+  readonly readOnly: number;
+  /** Commands whose keys are in several slots of its cluster. */
+  readonly crossSlot: number;
+}
+
+export interface ConfigEvidence {
+  /** Whether the server writes RDB snapshots on a schedule or keeps an append-only file. */
+  readonly persistent: boolean;
+  /** The directory it writes its data to. */
+  readonly dir: string;
+  readonly access: ServerAuthRules;
+  /** How it logs in to its master; undefined: without a password. */
+  readonly masterLogin: MaskedLogin | undefined;
+  /** 0: a master accepts writes even without replicas. */
+  readonly minReplicasToWrite: number;
+  /** Seconds. */
+  readonly minReplicasMaxLag: number;
+  readonly requireFullCoverage: boolean;
+  /** Addresses it announces instead of its own; empty: none. */
+  readonly announceIp: string;
+  readonly announceHostname: string;
+  readonly announceClientIp: string;
+  /** The settings that make it announce another address or port than its own, with their values. */
+  readonly announced: Readonly<Record<string, string>>;
+  /** `client-output-buffer-limit` for replicas as the server reports it, such as "268435456 67108864 60". */
+  readonly replicaBufferLimit: string;
+}
+
+/** Values that only grow, so that two samples give a rate. */
+export interface ReplicationCounters {
+  /** ms since 1970. */
+  readonly at: number;
+  /** Full syncs it has served to replicas since it started. */
+  readonly fullSyncs: number;
+  /** Bytes written to its replication stream. */
+  readonly offset: number;
+  /** Id of that stream. */
+  readonly replicationId: string;
+  /** Bytes per second that it is replicating, by its own measurement of the last two seconds. */
+  readonly currentRate?: number;
+  /** The machine's memory in bytes. */
+  readonly machineMemory: number;
 }

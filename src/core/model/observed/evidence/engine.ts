@@ -1,13 +1,5 @@
-import type {
-  CertificateEvidence,
-  ContainerEvidence,
-  DnsLookupEvidence,
-  LeftoverContainer,
-  ModulesEvidence,
-  OtherServer,
-  UnreadConfig,
-} from '../evidence';
 import type { Hold } from '../hold';
+import type { ContainerEvidence } from './container';
 
 /** The facts about a server in a container, from the engine. Pods and servers that are watched by address have none. */
 export interface EngineEvidence {
@@ -28,4 +20,78 @@ export interface EngineEvidence {
   readonly left?: LeftoverContainer | undefined;
   /** A setting that we have changed on it, and not set back. */
   readonly hold?: Hold | undefined;
+}
+
+/**
+ * The container that a node had when its recreation was interrupted. `unreplaced`: it still is the node's container.
+ * `replaced`: a new one has been started.
+ */
+export type LeftoverContainer = { readonly name: string; readonly status: string } & (
+  | { readonly kind: 'unreplaced' }
+  | { readonly kind: 'replaced'; readonly hasOwnData: boolean }
+);
+
+export interface DnsLookupEvidence {
+  /**
+   * The master's host name, or its IP address if the node is known to have no name for it. Nothing is looked up then.
+   */
+  readonly name: string;
+  /**
+   * Set if it is not known whether the node has a name for its master. The name of the master's container is tried
+   * instead.
+   */
+  readonly isGuess?: boolean | undefined;
+  /** When it was tried, ms since 1970. */
+  readonly at: number;
+  /** Whether looking up a name that has gone away would block it; undefined if that could not be tried. */
+  readonly blocks: boolean | undefined;
+}
+
+export interface CertificateEvidence {
+  /** Until when the certificate and its authority's certificate are valid, ms since 1970. */
+  readonly until: number;
+  readonly authorityUntil: number;
+  /** The addresses it is valid for. */
+  readonly addresses: readonly string[];
+}
+
+export interface ModulesEvidence extends BundledModules {
+  /** The lines of its configuration file that load these modules a second time. */
+  readonly lines: readonly string[];
+  /** The message with which the server exited because of the duplicates. */
+  readonly ended: string | undefined;
+}
+
+/** A configuration file that its server has not read: it is a folder, or the command does not name it. */
+export interface UnreadConfig {
+  /** In the container, and on the engine's host. Without the latter, the file is built into the image. */
+  readonly path: string;
+  readonly source: string | undefined;
+  readonly isFolder: boolean;
+  /** Set if the server's command names it. */
+  readonly isNamed?: boolean;
+}
+
+/** A file in which a server keeps its state. */
+export interface ServerDataFile {
+  /** The setting that names it. */
+  readonly setting: 'dbfilename' | 'appendfilename' | 'cluster-config-file';
+  /** Where it is on its machine, whatever a container calls it. */
+  readonly place: string;
+  readonly machine: string | undefined;
+  /** If false, the server only loads the file when it starts. */
+  readonly writes: boolean;
+}
+
+export interface OtherServer {
+  readonly id: string;
+  readonly name: string;
+  readonly files: readonly ServerDataFile[];
+}
+
+export interface BundledModules {
+  /** Files and folders the entry point loads modules from. */
+  readonly from: readonly string[];
+  /** Absolute path in the container of the server's configuration file, which the server can rewrite. */
+  readonly configFile: string;
 }

@@ -1,4 +1,4 @@
-import type { ForeignSentinel, MonitoredMasterEvidence, SentinelFileEvidence } from '../evidence';
+import type { MaskedLogin } from './auth-rules';
 
 /** The facts about a sentinel, from SENTINEL MASTERS, SENTINEL CONFIG GET and its configuration file. */
 export interface SentinelEvidence {
@@ -15,4 +15,35 @@ export interface SentinelEvidence {
   readonly foreignSentinels?: readonly ForeignSentinel[];
   /** Whether we have paused it around the start of an old master. */
   readonly isPausedByUs?: boolean;
+}
+
+export interface ForeignSentinel {
+  readonly name: string;
+  /** The address of its master. */
+  readonly master: string;
+  /** The address of a replica that both take for their own. */
+  readonly sharedReplica: string | undefined;
+}
+
+export interface MonitoredMasterEvidence {
+  readonly name: string;
+  readonly quorum: number;
+  readonly downAfterMs: number;
+  readonly failoverTimeoutMs: number;
+}
+
+export interface SentinelFileEvidence {
+  readonly path: string;
+  /** Names in `sentinel monitor` lines. */
+  readonly monitors: readonly string[];
+  /** Other settings in the file, each with the master name it applies to. */
+  readonly settings: readonly { readonly setting: string; readonly name: string }[];
+  /** How it logs in to the servers of each master name; names without a password are left out. */
+  readonly logins: readonly (MaskedLogin & { readonly name: string })[];
+  /** How it logs in to other sentinels. */
+  readonly peerLogin?: MaskedLogin | undefined;
+  /** The commands that it sends under another name, in lower case. */
+  readonly renamed?: readonly string[];
+  /** Whether a sentinel has ever saved its state in the file, as it does when it first starts. */
+  readonly wasSaved?: boolean;
 }

@@ -1,5 +1,5 @@
-import type { ClientEvidence, ErrorCounts, ObservedSettings } from '../evidence';
-import type { AccessEvidence } from './access';
+import type { AccessEvidence, ErrorCounts } from './access';
+import type { ObservedSettings } from './settings';
 
 /** The facts about any server, whatever its role and wherever it runs. */
 export interface ServerEvidence extends AccessEvidence {
@@ -8,4 +8,20 @@ export interface ServerEvidence extends AccessEvidence {
   /** By how much `errors` have grown since the previous evidence. */
   readonly newErrors?: ErrorCounts | undefined;
   readonly client?: ClientEvidence | undefined;
+}
+
+/** How the user reaches a node from a shell, for the commands that we print. */
+export interface ClientEvidence {
+  /** The `docker` command with the options that select the node's engine; undefined if it is watched by address. */
+  readonly docker: readonly string[] | undefined;
+  /** The options with which our command line selects that engine; empty if it does so by itself. */
+  readonly engineOptions?: readonly string[];
+  /** The options of redis-cli: in the node's container, or else on this machine. */
+  readonly options: readonly string[];
+  /** Undefined for the default user. */
+  readonly user: string | undefined;
+  /** Whether the user has to give it. */
+  readonly needsPassword: boolean;
+  /** A shell word that expands to the password in the server's pod. */
+  readonly passwordInPod?: string | undefined;
 }

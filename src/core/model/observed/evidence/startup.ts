@@ -1,5 +1,4 @@
 import type { Persistence } from '../../spec';
-import type { StartupChoices } from '../evidence';
 
 /**
  * How a server in a container will start the next time, from its command and configuration file. Reading them is slow,
@@ -19,3 +18,14 @@ export interface StartupEvidence {
   /** Whether every start gives a sentinel its id again, as a script does that copies its file. Read if another has that id. */
   readonly getsIdAtStart?: boolean | undefined;
 }
+
+/** The settings of a data node that may be its owner's choice. */
+export const OWNER_CHOICE_SETTINGS = [
+  'cluster-replica-no-failover',
+  'repl-backlog-size',
+  'replica-read-only',
+  'replicaof',
+] as const;
+
+/** The values that a node's command and configuration file give these settings. */
+export type StartupChoices = Readonly<Partial<Record<(typeof OWNER_CHOICE_SETTINGS)[number], string>>>;

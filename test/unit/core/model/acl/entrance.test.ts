@@ -5,7 +5,7 @@ import {
   findLoginProblem,
   type LoginProblem,
   type ServerAuthRules,
-} from '../../../../../src/core/model/observed/evidence';
+} from '../../../../../src/core/model/observed/evidence/auth-rules';
 
 const HASH = `#${'5e88489'.padEnd(64, '0')}`;
 

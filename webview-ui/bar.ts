@@ -5,11 +5,11 @@ import {
   isStopped,
   topologyCapabilities,
 } from '../src/core/model/capabilities';
-import { currentStepIndex } from '../src/core/model/exercise-steps';
 import { needsRepair } from '../src/core/model/health/topology-health';
 import { isBeingWired } from '../src/core/model/manual-mode';
 import { repairableFindings } from '../src/core/model/rules/rule';
 import { isReadOnly } from '../src/core/model/sources';
+import { currentStepIndex } from '../src/learn/goals/exercise-steps';
 import type { TopologyAction } from '../src/protocol';
 import { consoleToggle } from './console/console';
 import { t } from './l10n';

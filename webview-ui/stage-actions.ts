@@ -1,5 +1,5 @@
-import { currentStepIndex } from '../src/core/model/exercise-steps';
 import { isReadOnly } from '../src/core/model/sources';
+import { currentStepIndex } from '../src/learn/goals/exercise-steps';
 import { type Child, el } from './rendering/elements';
 import type { PageScene } from './state/scene';
 import { trafficControls } from './traffic';

@@ -22,7 +22,7 @@ const OPERATIONS = engine('cli/operations', 'cli/states/', 'core/locks/');
  */
 const EXCEPTION_ROWS: readonly (readonly [changed: string, tests: readonly string[]])[] = [
   // Many features use this code, so a few of them stand for the rest.
-  ['src/core/ src/topologies/run-operation src/topologies/proposal', OPERATIONS],
+  ['src/core/ src/topologies/run-operation src/topologies/operations/ src/topologies/proposal', OPERATIONS],
   ['src/core/model/ src/core/monitor/', [...DIAGNOSIS, ...topologies('create/')]],
   ['src/core/docker/', [...engine('core/stored/', 'cli/machines/late-ports'), ...topologies('create/')]],
   ['src/core/redis/', [...engine('learn/console/'), ...topologies('create/', 'tls/')]],

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { localizedStringToText } from '../../src/core/model/exercise-plan';
 import { render } from '../../src/core/model/text';
+import { localizedStringToText } from '../../src/core/stored/exercise-plan';
 import { COURSE } from '../../src/learn/exercises/course';
 import { journey } from './journey';
 import { Learner, settings } from './learner';

@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { localizedStringToText } from '../../src/core/model/exercise-plan';
-import type { BuiltInStepId } from '../../src/core/model/exercise-steps';
+import type { BuiltInStepId } from '../../src/core/stored/built-in-steps';
+import { localizedStringToText } from '../../src/core/stored/exercise-plan';
 import { WIRING_PLANS } from '../../src/learn/exercises/plan-of';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ActivityEntry } from '../../src/core/model/activity-entry';
-import type { ExercisePlan } from '../../src/core/model/exercise-plan';
 import { requireExisting } from '../../src/core/model/failure';
 import { text } from '../../src/core/model/text';
 import { storedEventText } from '../../src/core/stored/event-texts';
+import type { ExercisePlan } from '../../src/core/stored/exercise-plan';
 import { COURSE } from '../../src/learn/exercises/course';
 import type { PageSnapshot } from '../../src/protocol';
 import { loadAxe, violations } from './axe';

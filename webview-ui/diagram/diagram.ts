@@ -1,10 +1,11 @@
 import { isStopped } from '../../src/core/model/capabilities';
-import { currentBuiltInStep, hidesFindings } from '../../src/core/model/exercise-steps';
 import { reportsMasterDown } from '../../src/core/model/health/outage';
 import { observedPartitionOf } from '../../src/core/model/health/sides';
+import { hidesFindings } from '../../src/core/model/manual-mode';
 import { mergeSlotRanges, SLOT_COUNT, type SlotRange } from '../../src/core/model/slot-ranges';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import { isReadOnly } from '../../src/core/model/sources';
+import { currentBuiltInStep } from '../../src/learn/goals/exercise-steps';
 import { localize, t } from '../l10n';
 import { currentPlan, openForm } from '../migration/draft';
 import { nodeTable } from '../node-table';

@@ -1,12 +1,12 @@
 import { isStopped } from '../../src/core/model/capabilities';
+import { seriousFindings } from '../../src/core/model/health/topology-health';
+import { text } from '../../src/core/model/text';
+import { exercisePlanOf, exerciseTextOf } from '../../src/learn/exercises/plan-of';
 import {
   builtInSteps,
   currentBuiltInStep,
   describeExerciseProgress,
-} from '../../src/core/model/exercise-steps';
-import { seriousFindings } from '../../src/core/model/health/topology-health';
-import { text } from '../../src/core/model/text';
-import { exercisePlanOf, exerciseTextOf } from '../../src/learn/exercises/plan-of';
+} from '../../src/learn/goals/exercise-steps';
 import { localize, t } from '../l10n';
 import type { PageScene } from '../state/scene';
 

@@ -1,5 +1,4 @@
 import { isStopped } from '../../src/core/model/capabilities';
-import { currentStepIndex, hidesFindings, isExperiment } from '../../src/core/model/exercise-steps';
 import { formatBytes } from '../../src/core/model/format';
 import { isBeingRemoved } from '../../src/core/model/health/explained';
 import { failoversInProgress } from '../../src/core/model/health/failover-progress';
@@ -10,10 +9,12 @@ import {
 } from '../../src/core/model/health/node-health';
 import { isAlarm } from '../../src/core/model/health/shown-state';
 import { observedPartitionOf } from '../../src/core/model/health/sides';
+import { hidesFindings } from '../../src/core/model/manual-mode';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
 import type { NodeAnswer, TopologyState } from '../../src/core/model/snapshot';
 import { authoritativeMaster, lagBytes, observedRole } from '../../src/core/model/topology';
 import { findLocationToWarnAbout } from '../../src/diagnosis/client-access/client-access';
+import { currentStepIndex, isExperiment } from '../../src/learn/goals/exercise-steps';
 import type { TopologyAction } from '../../src/protocol';
 import {
   formatNumber,

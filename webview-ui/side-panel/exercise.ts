@@ -1,8 +1,8 @@
-import type { ExerciseStep } from '../../src/core/model/exercise-plan';
-import type { ExerciseProgress } from '../../src/core/model/exercise-progress';
-import { builtInSteps, currentBuiltInStep, currentStepIndex } from '../../src/core/model/exercise-steps';
 import { isBeingWired } from '../../src/core/model/manual-mode';
+import type { ExerciseStep } from '../../src/core/stored/exercise-plan';
+import type { ExerciseProgress } from '../../src/core/stored/exercise-progress';
 import { awaitedPhaseOf, exercisePlanOf } from '../../src/learn/exercises/plan-of';
+import { builtInSteps, currentBuiltInStep, currentStepIndex } from '../../src/learn/goals/exercise-steps';
 import { t } from '../l10n';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
 import type { PageScene } from '../state/scene';

@@ -1,5 +1,5 @@
-import { hidesFindings } from '../../src/core/model/exercise-steps';
 import { seriousFindings } from '../../src/core/model/health/topology-health';
+import { hidesFindings } from '../../src/core/model/manual-mode';
 import { describeRepair } from '../../src/core/model/rules/repair-text';
 import {
   type Finding,

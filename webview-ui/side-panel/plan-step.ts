@@ -1,5 +1,5 @@
-import type { ExerciseStep } from '../../src/core/model/exercise-plan';
-import { type ExerciseProgress, notesOf, type RecordedReply } from '../../src/core/model/exercise-progress';
+import type { ExerciseStep } from '../../src/core/stored/exercise-plan';
+import { type ExerciseProgress, notesOf, type RecordedReply } from '../../src/core/stored/exercise-progress';
 import { awaitedPhaseOf, stepRepliesOf } from '../../src/learn/exercises/plan-of';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';

@@ -1,10 +1,11 @@
-import type { ExerciseAction, ExerciseStep } from '../../src/core/model/exercise-plan';
-import { currentBuiltInStep, hidesFindings, offersSolution } from '../../src/core/model/exercise-steps';
+import { hidesFindings } from '../../src/core/model/manual-mode';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { groupBy } from '../../src/core/model/util/collections';
+import type { ExerciseAction, ExerciseStep } from '../../src/core/stored/exercise-plan';
 import { joinCommandLine } from '../../src/learn/console/command-line';
 import { planExerciseStep, type StepAction } from '../../src/learn/console/exercise-step';
 import { fillPlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
+import { currentBuiltInStep, offersSolution } from '../../src/learn/goals/exercise-steps';
 import type { TopologyAction } from '../../src/protocol';
 import { t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';

@@ -3,8 +3,8 @@ import {
   type LocalizedString,
   localizedStringToText,
   type NodeSelector,
-} from '../../src/core/model/exercise-plan';
-import { notesOf } from '../../src/core/model/exercise-progress';
+} from '../../src/core/stored/exercise-plan';
+import { notesOf } from '../../src/core/stored/exercise-progress';
 import { fillPlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
 import { joinNames, localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';

@@ -1,7 +1,7 @@
-import type { ExerciseStep } from '../../src/core/model/exercise-plan';
-import { BUILT_IN_STEPS, type BuiltInStepId } from '../../src/core/model/exercise-steps';
 import { seriousFindings } from '../../src/core/model/health/topology-health';
 import type { Text } from '../../src/core/model/text';
+import { BUILT_IN_STEPS, type BuiltInStepId } from '../../src/core/stored/built-in-steps';
+import type { ExerciseStep } from '../../src/core/stored/exercise-plan';
 import { findFailedMeets } from '../../src/learn/console/addresses';
 import { findShortcomings } from '../../src/learn/goals/progress';
 import { mistakeShortcoming, type Shortcoming } from '../../src/learn/goals/shortcoming';

@@ -1,6 +1,5 @@
 import { slotsReportedByPeer } from '../../src/core/model/cluster-facts';
-import { hidesFindings } from '../../src/core/model/exercise-steps';
-import { isBeingWired } from '../../src/core/model/manual-mode';
+import { hidesFindings, isBeingWired } from '../../src/core/model/manual-mode';
 import type { SlotRange } from '../../src/core/model/slot-ranges';
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';

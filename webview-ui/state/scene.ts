@@ -1,4 +1,3 @@
-import { hidesFindings } from '../../src/core/model/exercise-steps';
 import { explainNodeSymptom } from '../../src/core/model/health/explained';
 import { nodeHealth } from '../../src/core/model/health/node-health';
 import type { Outage } from '../../src/core/model/health/outage';
@@ -13,7 +12,7 @@ import {
   toDisplaySnapshot,
 } from '../../src/core/model/health/shown-state';
 import { healthWithFindings } from '../../src/core/model/health/topology-health';
-import { isBeingWired } from '../../src/core/model/manual-mode';
+import { hidesFindings, isBeingWired } from '../../src/core/model/manual-mode';
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { NextStartSummary } from '../../src/core/model/observed/next-start';

@@ -2,10 +2,10 @@ import { describeStartCaveat } from '../../compose/describe-start';
 import { formatTimestamp } from '../../core/document';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import { discoveredCapabilities } from '../../core/model/capabilities';
-import { hidesFindings } from '../../core/model/exercise-steps';
 import { describeNode, describeNodeInRow } from '../../core/model/health/describe';
 import { observedPartitionOf } from '../../core/model/health/sides';
 import { isMentionedInFindings } from '../../core/model/health/topology-health';
+import { hidesFindings } from '../../core/model/manual-mode';
 import { joinFirstNames } from '../../core/model/node-names';
 import {
   CLIENT_ORIGINS,

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
-import {
-  type ExercisePlan,
-  localizedStringToText,
-  mapRolesToNodeNames,
-} from '../../core/model/exercise-plan';
 import { Failure, onFailure } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { Spec } from '../../core/model/spec';
+import {
+  type ExercisePlan,
+  localizedStringToText,
+  mapRolesToNodeNames,
+} from '../../core/stored/exercise-plan';
 import { exerciseSpec } from '../../learn/exercises/exercise';
 import { EXERCISE_FORMAT } from '../../learn/exercises/file/exercise-file';
 import { type TestedStep, testExercise } from '../../learn/exercises/test-exercise';

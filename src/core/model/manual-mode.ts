@@ -21,21 +21,17 @@ export interface ManualMode {
   readonly unwired: Obstacle | undefined;
   /** Set while sample traffic would do the user's work. */
   readonly noTraffic: Obstacle | undefined;
-  /** Set while the user is meant to find a fault without help. */
-  readonly hiddenFindings: Obstacle | undefined;
+  /** Set while the user is meant to find a fault without help. `reason` goes into the list of what was not checked. */
+  readonly hiddenFindings: (Obstacle & { readonly reason: Text }) | undefined;
   /** The rules that would only report what the user has yet to do. */
   readonly expectedRuleIds: readonly string[];
   /** What the user is told before the topology is removed. */
   readonly removalRemark: Text;
 }
 
-declare module './snapshot' {
-  interface TopologySnapshot {
-    /** Set if the user wires and runs it by hand. */
-    readonly manual?: ManualMode | undefined;
-  }
-}
-
 /** Whether the user has yet to connect the nodes. */
 export const isBeingWired = ({ manual }: { readonly manual?: ManualMode | undefined }): boolean =>
   manual?.unwired !== undefined;
+
+export const hidesFindings = ({ manual }: { readonly manual?: ManualMode | undefined }): boolean =>
+  manual?.hiddenFindings !== undefined;

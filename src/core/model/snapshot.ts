@@ -1,5 +1,5 @@
-import type { ExerciseProgress } from './exercise-progress';
 import type { Failure } from './failure';
+import type { ManualMode } from './manual-mode';
 import type { NodeEvidence } from './observed/evidence/node-evidence';
 import type { Partition, UnhealedPartition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
@@ -417,8 +417,8 @@ export interface TopologySnapshot {
   readonly unfinishedChange?: UnfinishedChange | undefined;
   /** Whether a process is still at work on that change. */
   readonly isBeingChanged?: boolean;
-  /** Set if its nodes were created for an exercise that has not been ended. */
-  readonly exercise?: ExerciseProgress | undefined;
+  /** Set if the user wires and runs it by hand. */
+  readonly manual?: ManualMode | undefined;
   readonly state: TopologyState;
   readonly nodes: readonly NodeSnapshot[];
   /** Set if it was created by a run, and runs will empty or remove it. */

@@ -1,11 +1,3 @@
-import {
-  type ExerciseNote,
-  type ExerciseProgress,
-  HELP_KINDS,
-  mergeProgress,
-  notesOf,
-} from '../model/exercise-progress';
-import { BUILT_IN_STEPS } from '../model/exercise-steps';
 import type { Shape } from '../model/spec';
 import { isText, type Text } from '../model/text';
 import {
@@ -20,6 +12,14 @@ import {
   recordWithValues,
 } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
+import { BUILT_IN_STEPS } from './built-in-steps';
+import {
+  type ExerciseNote,
+  type ExerciseProgress,
+  HELP_KINDS,
+  mergeProgress,
+  notesOf,
+} from './exercise-progress';
 import { LABEL } from './labels';
 import { unpackRecords } from './records';
 

@@ -4,11 +4,11 @@ import { listAllContainers } from '../../core/docker/containers/list-containers'
 import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { hasSlowNodes, isSlow } from '../../core/model/answers/slow-nodes';
-import { hidesFindings } from '../../core/model/exercise-steps';
 import { debugOnError, throwIfCancelled } from '../../core/model/failure';
 import { isNotResponding } from '../../core/model/health/node-health';
 import { displayStateOf, toDisplaySnapshot } from '../../core/model/health/shown-state';
 import type { Log } from '../../core/model/log';
+import { hidesFindings } from '../../core/model/manual-mode';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { NodeEvidence } from '../../core/model/observed/evidence/node-evidence';
 import type { Examination, FailoverCondition } from '../../core/model/rules/examination';
@@ -152,8 +152,8 @@ export class Diagnostics implements Diagnoser {
       if (signal) throwIfCancelled(signal);
       const topology = this.examinedTopology(topologyId);
       if (!firstSample || !topology) return undefined;
-      if (!evenIfHidden && hidesFindings(topology)) {
-        const reason = text('findings, which are hidden in this exercise');
+      if (!evenIfHidden && topology.manual?.hiddenFindings) {
+        const { reason } = topology.manual.hiddenFindings;
         const gap = {
           input: 'findings',
           reason,
@@ -338,7 +338,7 @@ export class Diagnostics implements Diagnoser {
     state.since = evaluation.since;
     state.evaluatedSnapshot = topology;
     state.evaluatedAt = now;
-    // The rules have run all the same, so that a finding has lasted long enough when the learner asks for it.
+    // The rules have run all the same, so that a finding has lasted long enough when the user asks for it.
     const isHidden = hidesFindings(topology);
     const findings = this.#withOfferedRemedies(evaluation.findings, topologyWithEvidence, rulesModule);
     const pendingIds = [...evaluation.since.keys()].filter(

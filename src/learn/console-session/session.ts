@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import type { Application } from '../../core/application';
-import { hidesFindings } from '../../core/model/exercise-steps';
 import {
   Cancelled,
   describeWithCause,
@@ -8,6 +7,7 @@ import {
   Failure,
   throwIfCancelled,
 } from '../../core/model/failure';
+import { hidesFindings } from '../../core/model/manual-mode';
 import { MASK } from '../../core/model/mask';
 import type { OperationContext } from '../../core/model/operation-context';
 import { keySlotOfBytes } from '../../core/model/slots/key-slot';

@@ -1,6 +1,5 @@
 import { containerCapabilities } from '../../core/model/capabilities';
 import { knowsPeer, ownSlots, peersOf, selfPeer } from '../../core/model/cluster-facts';
-import { type BuiltInStepId, EXERCISE_MASTER_NAME } from '../../core/model/exercise-steps';
 import { isBeingDemoted } from '../../core/model/health/node-health';
 import {
   countSlots,
@@ -24,10 +23,12 @@ import {
   sentinelViewsOf,
   votingMasters,
 } from '../../core/model/topology';
+import type { BuiltInStepId } from '../../core/stored/built-in-steps';
 import { nodeRef, replicaOfCommand } from '../../topologies/failover/failover-plan';
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { allotSlots } from '../../topologies/server-config/cluster-config';
 import { mastersWithoutOwnKey } from '../goals/copied-keys';
+import { EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
 import {
   directReplicasOf,
   EXERCISE_MASTER_COUNT,

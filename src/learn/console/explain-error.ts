@@ -1,5 +1,5 @@
 import { clusterViewOf, knowsPeer, ownSlots } from '../../core/model/cluster-facts';
-import { currentBuiltInStep, EXERCISE_MASTER_NAME, hidesFindings } from '../../core/model/exercise-steps';
+import { hidesFindings } from '../../core/model/manual-mode';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import { slotOwners } from '../../core/model/slots/slot-owners';
@@ -17,6 +17,7 @@ import {
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { closestWord } from '../../core/model/util/closest-word';
+import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
 import { monitorsAsExerciseAsks } from '../goals/sentinel-goals';
 import {
   addressArgsOf,

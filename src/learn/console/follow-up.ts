@@ -6,8 +6,8 @@ import {
   peersOf,
   reportsClusterDown,
 } from '../../core/model/cluster-facts';
-import { currentBuiltInStep, EXERCISE_MASTER_NAME, hidesFindings } from '../../core/model/exercise-steps';
 import { isInReplicationLoop } from '../../core/model/health/replica-chains';
+import { hidesFindings } from '../../core/model/manual-mode';
 import { majorityOf } from '../../core/model/sizes';
 import { countSlots, SLOT_COUNT } from '../../core/model/slot-ranges';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -23,6 +23,7 @@ import {
   sentinelNodes,
   sentinelViewsOf,
 } from '../../core/model/topology';
+import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
 import { EXERCISE_SENTINEL_SETTINGS } from '../goals/nodes';
 import { addressArgsOf, describeNotConnected, explainWrongAddress, findNodeByClusterId } from './addresses';
 import { joinCommandLine, type TypedCommand } from './command-line';

@@ -1,5 +1,4 @@
 import { knowsPeer, ownSlots } from '../../core/model/cluster-facts';
-import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../../core/model/exercise-steps';
 import { countSlots, intersectSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
@@ -11,6 +10,7 @@ import {
   sentinelViewsOf,
   votingMasters,
 } from '../../core/model/topology';
+import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
 import {
   directReplicasOf,
   EXERCISE_MASTER_COUNT,

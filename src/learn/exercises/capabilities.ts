@@ -1,5 +1,5 @@
-import { currentStepIndex, offersSolution } from '../../core/model/exercise-steps';
 import type { TopologySnapshot } from '../../core/model/snapshot';
+import { currentStepIndex, offersSolution } from '../goals/exercise-steps';
 
 export type ExerciseCapability =
   | 'exercise'

@@ -10,7 +10,7 @@ import resynchronization from '../../../media/exercises/resynchronization.redis-
 import slotNotServed from '../../../media/exercises/slot-not-served.redis-exercise.json';
 import splitBrain from '../../../media/exercises/split-brain.redis-exercise.json';
 import staleRead from '../../../media/exercises/stale-read.redis-exercise.json';
-import type { ExercisePlan } from '../../core/model/exercise-plan';
+import type { ExercisePlan } from '../../core/stored/exercise-plan';
 import { WIRING_PLANS } from './plan-of';
 
 /** The exercises that we ship, in the order in which they are taught, by the names of their files in media/exercises. */

@@ -1,8 +1,8 @@
 import type { Engine } from '../../core/docker/engine';
 import { createRecordVolume, type TopologyIdentity } from '../../core/docker/volumes/record-volume';
-import { type ExerciseNote, type ExerciseProgress, keyOfNote } from '../../core/model/exercise-progress';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
+import { type ExerciseNote, type ExerciseProgress, keyOfNote } from '../../core/stored/exercise-progress';
 import { readStoredExercise, type StoredExercise } from '../../core/stored/exercise-records';
 import { LABEL } from '../../core/stored/labels';
 import type { VolumeRow } from '../../core/stored/node-volumes';

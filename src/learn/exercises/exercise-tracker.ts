@@ -1,8 +1,8 @@
-import { mergeProgress } from '../../core/model/exercise-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { Emitter } from '../../core/model/util/emitter';
 import type { SnapshotAnnotator } from '../../core/monitor/snapshot-annotator';
 import type { Store } from '../../core/monitor/store';
+import { mergeProgress } from '../../core/stored/exercise-progress';
 import type { VolumeRow } from '../../core/stored/node-volumes';
 import { advanceExercise } from '../goals/progress';
 import { type ExerciseRecord, exercisesIn } from './exercise-records';

@@ -1,11 +1,11 @@
 import type { Engine } from '../../core/docker/engine';
 import { listTopologyVolumes } from '../../core/docker/volumes/volumes';
-import type { ExerciseProgress } from '../../core/model/exercise-progress';
 import { errorMessage, warnOnError } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Diagnoser, TopologySource } from '../../core/monitor/roles';
 import type { Store } from '../../core/monitor/store';
+import type { ExerciseProgress } from '../../core/stored/exercise-progress';
 import { flushTranscripts, type TranscriptMonitor } from '../console/transcript';
 import { awaitsDiagnosis } from '../goals/progress';
 import { exercisesIn, writeExercise } from './exercise-records';

@@ -1,12 +1,11 @@
 import type { Application } from '../../core/application';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
-import type { ExerciseProgress } from '../../core/model/exercise-progress';
-import { builtInSteps } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
+import type { ExerciseProgress } from '../../core/stored/exercise-progress';
 import type { ExerciseAttempt } from '../../core/stored/exercise-records';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
 import { dockerRunLines } from '../../topologies/export/docker-run';
@@ -14,6 +13,7 @@ import { queryTopology } from '../../topologies/find-topologies';
 import { readServerVersion } from '../../topologies/servers/inspect-image';
 import type { ConsoleEntry } from '../console/entry';
 import { transcriptOf } from '../console/transcript';
+import { builtInSteps } from '../goals/exercise-steps';
 import { type NodeLayout, nodeLayoutsOf } from '../goals/layout';
 import { collectExerciseEvidence } from './runner/exercise-evidence';
 

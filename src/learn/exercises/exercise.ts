@@ -1,11 +1,11 @@
 import type { Application } from '../../core/application';
 import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
-import { type ExercisePlan, hasBuiltInSteps, mapRolesToNodeNames } from '../../core/model/exercise-plan';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
+import { type ExercisePlan, hasBuiltInSteps, mapRolesToNodeNames } from '../../core/stored/exercise-plan';
 import { createTopology } from '../../topologies/create/create-topology';
 import { createSecrets } from '../../topologies/create/new-secrets';
 import { nodeSpecs } from '../../topologies/create/plan-topology';

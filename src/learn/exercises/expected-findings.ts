@@ -1,8 +1,9 @@
 import { ownSlots } from '../../core/model/cluster-facts';
-import { type BuiltInStepId, currentBuiltInStep } from '../../core/model/exercise-steps';
 import type { RuleId } from '../../core/model/rules/rule-id';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
+import type { BuiltInStepId } from '../../core/stored/built-in-steps';
+import { currentBuiltInStep } from '../goals/exercise-steps';
 
 const RULES_WITHOUT_SENTINELS: readonly RuleId[] = ['idle-sentinel', 'no-quorum', 'settings-differ'];
 const RULES_WITHOUT_SLOTS: readonly RuleId[] = ['unassigned-slots', 'refuses-all', 'views-differ'];

@@ -1,19 +1,20 @@
+import type { ManualMode } from '../../core/model/manual-mode';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
 import {
   currentBuiltInStep,
   describeExerciseProgress,
   EXERCISE_MASTER_NAME,
   hasWiringLeft,
-  hidesFindings,
-} from '../../core/model/exercise-steps';
-import type { ManualMode } from '../../core/model/manual-mode';
-import type { TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+  isUnaidedRepair,
+} from '../goals/exercise-steps';
 import { expectedRuleIdsOf } from './expected-findings';
 
 const CONTINUE_ADVICE = text('Continue the exercise in VS Code, or end it there.');
 
 const HIDDEN_FINDINGS = {
   what: text('Findings are hidden in this exercise'),
+  reason: text('findings, which are hidden in this exercise'),
   next: text('Look for the cause in the console, or click Show Findings below the step in VS Code.'),
 };
 
@@ -34,7 +35,7 @@ function manualModeOf(snapshot: TopologySnapshot): ManualMode | undefined {
       what: text('{0} is an exercise that asks you to write keys yourself', name),
       next: CONTINUE_ADVICE,
     },
-    hiddenFindings: hidesFindings(snapshot) ? HIDDEN_FINDINGS : undefined,
+    hiddenFindings: isUnaidedRepair(snapshot) ? HIDDEN_FINDINGS : undefined,
     expectedRuleIds: expectedRuleIdsOf(snapshot),
     removalRemark: text('Your furthest attempt at this exercise is kept for the report.'),
   };

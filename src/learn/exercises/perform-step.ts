@@ -1,9 +1,9 @@
-import { type BuiltInStepId, currentBuiltInStep } from '../../core/model/exercise-steps';
 import type { OperationContext } from '../../core/model/operation-context';
 import { refuseLoss } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
+import type { BuiltInStepId } from '../../core/stored/built-in-steps';
 import { whyFollowingLosesData } from '../../diagnosis/repair-plans/discarded-data';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
 import type { Task } from '../../topologies/nodes/task';
@@ -12,6 +12,7 @@ import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
 import { joinCommandLine } from '../console/command-line';
 import { planExerciseStep, type StepAction } from '../console/exercise-step';
 import { transcriptOf } from '../console/transcript';
+import { currentBuiltInStep } from '../goals/exercise-steps';
 import { findShortcomings } from '../goals/progress';
 
 /** Enough for a failover after a split vote. */

@@ -1,14 +1,14 @@
 import cluster from '../../../media/exercises/cluster.redis-exercise.json';
 import replication from '../../../media/exercises/replication.redis-exercise.json';
 import sentinel from '../../../media/exercises/sentinel.redis-exercise.json';
+import type { Shape } from '../../core/model/spec';
+import type { Text } from '../../core/model/text';
 import {
   type ExercisePlan,
   type LocalizedString,
   localizedStringToText,
-} from '../../core/model/exercise-plan';
-import { type ExerciseProgress, notesOf, type RecordedReply } from '../../core/model/exercise-progress';
-import type { Shape } from '../../core/model/spec';
-import type { Text } from '../../core/model/text';
+} from '../../core/stored/exercise-plan';
+import { type ExerciseProgress, notesOf, type RecordedReply } from '../../core/stored/exercise-progress';
 
 /** A test reads these files as it would a user's. */
 export const WIRING_PLANS = { replication, sentinel, cluster } as Readonly<Record<Shape, ExercisePlan>>;

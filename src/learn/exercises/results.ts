@@ -4,21 +4,21 @@ import { randomUUID } from 'node:crypto';
 import type { Application } from '../../core/application';
 import type { Engine } from '../../core/docker/engine';
 import { createVolume, listVolumesWithLabel, removeVolume } from '../../core/docker/volumes/volumes';
+import { Failure } from '../../core/model/failure';
+import { render, text } from '../../core/model/text';
+import { ensureListed } from '../../core/monitor/known-topologies';
 import {
   type ExercisePlan,
   type LocalizedString,
   localizedStringToText,
-} from '../../core/model/exercise-plan';
-import { notesOf, type RecordedReply } from '../../core/model/exercise-progress';
-import { stepCount } from '../../core/model/exercise-steps';
-import { Failure } from '../../core/model/failure';
-import { render, text } from '../../core/model/text';
-import { ensureListed } from '../../core/monitor/known-topologies';
+} from '../../core/stored/exercise-plan';
+import { notesOf, type RecordedReply } from '../../core/stored/exercise-progress';
 import { isExerciseAttempt } from '../../core/stored/exercise-records';
 import { LABEL } from '../../core/stored/labels';
 import { packRecords, unpackRecords } from '../../core/stored/records';
 import { isConsoleEntry } from '../console/entry';
 import { packTranscript } from '../console/transcript';
+import { stepCount } from '../goals/exercise-steps';
 import { isLayout } from '../goals/layout';
 import { COURSE } from './course';
 import { listExercises } from './exercise-volumes';

@@ -1,10 +1,10 @@
 import type { Application } from '../../core/application';
-import type { ExercisePlan } from '../../core/model/exercise-plan';
-import { currentBuiltInStep } from '../../core/model/exercise-steps';
 import { describeWithCause, Failure, requireExisting } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
+import type { ExercisePlan } from '../../core/stored/exercise-plan';
+import { currentBuiltInStep } from '../goals/exercise-steps';
 import { isStepReached } from '../goals/progress';
 import { discardExercise, startExercise } from './exercise';
 import { exerciseTextOf } from './plan-of';

@@ -1,7 +1,7 @@
-import type { CopiedKeys } from '../../core/model/exercise-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { dataNodes, keyCountOf, mastersOf } from '../../core/model/topology';
+import type { CopiedKeys } from '../../core/stored/exercise-progress';
 import { type GoalCheck, shortcomingForNodes } from './shortcoming';
 
 /**

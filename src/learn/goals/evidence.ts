@@ -1,7 +1,7 @@
-import { BUILT_IN_STEPS } from '../../core/model/exercise-steps';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { observedRole, sentinelViewsOf } from '../../core/model/topology';
+import { BUILT_IN_STEPS } from '../../core/stored/built-in-steps';
 import { checkSlotsAreShared } from './cluster-goals';
 import { isStepReached } from './progress';
 

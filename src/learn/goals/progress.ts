@@ -1,14 +1,10 @@
-import type { ExerciseProgress } from '../../core/model/exercise-progress';
-import {
-  BUILT_IN_STEPS,
-  type BuiltInStepId,
-  builtInSteps,
-  currentBuiltInStep,
-} from '../../core/model/exercise-steps';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import { BUILT_IN_STEPS, type BuiltInStepId } from '../../core/stored/built-in-steps';
+import type { ExerciseProgress } from '../../core/stored/exercise-progress';
 import { checkAllHaveMet, checkSlotsAreShared, checkThreePairs } from './cluster-goals';
 import { checkMastersHaveOwnKeys, copiedKeysIn } from './copied-keys';
+import { builtInSteps, currentBuiltInStep } from './exercise-steps';
 import {
   checkAllReplicate,
   checkKeysAreCopied,

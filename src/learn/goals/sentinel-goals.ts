@@ -1,4 +1,3 @@
-import { EXERCISE_MASTER_NAME } from '../../core/model/exercise-steps';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -12,6 +11,7 @@ import {
   sentinelViewsOf,
 } from '../../core/model/topology';
 import { mastersWithoutOwnKey } from './copied-keys';
+import { EXERCISE_MASTER_NAME } from './exercise-steps';
 import { EXERCISE_SENTINEL_SETTINGS, SHORT_DOWN_AFTER_RANGE_MS } from './nodes';
 import {
   checkAllRespond,

@@ -1,6 +1,5 @@
 /** Replaces the tutorial's addresses, ids and names in a command with ours. */
 
-import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../../core/model/exercise-steps';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, sentinelViewsOf } from '../../core/model/topology';
@@ -8,6 +7,7 @@ import { addressArgsOf, clusterIdOf, hostArgIndex, nodeIdArgIndex } from '../con
 import { type ClusterToolCall, clusterToolArgs, replaceNodeIds } from '../console/cluster-tool-command';
 import { asSentinelConfig, asSentinelSet, parseSlotRangeCommand } from '../console/rewrite';
 import { isCommand } from '../console/typed-command';
+import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
 import { type Alias, addressAlias, aliasLabel, aliasOfAddress } from './aliases';
 import type { MatchedPaste } from './paste-context';
 import type { PastedCommand } from './pasted-command';

@@ -1,4 +1,4 @@
-import type { BuiltInStepId } from '../../core/model/exercise-steps';
+import type { BuiltInStepId } from '../../core/stored/built-in-steps';
 import { type ConsoleEntry, hasEntrySucceeded } from '../console/entry';
 import type { NodeLayout } from '../goals/layout';
 

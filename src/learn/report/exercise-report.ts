@@ -6,19 +6,19 @@ import {
   type ReportSection,
   type SectionPart,
 } from '../../core/document';
-import { type ExerciseStep, localizedStringToText } from '../../core/model/exercise-plan';
+import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import { type ExerciseStep, localizedStringToText } from '../../core/stored/exercise-plan';
 import {
   type ExerciseProgress,
   type HELP_KINDS,
   notesOf,
   type RecordedReply,
-} from '../../core/model/exercise-progress';
-import { builtInSteps } from '../../core/model/exercise-steps';
-import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
-import { deepEqual } from '../../core/model/util/deep-equal';
+} from '../../core/stored/exercise-progress';
 import type { ConsoleEntry } from '../console/entry';
 import type { ExerciseWork } from '../exercises/exercise-work';
 import { exercisePlanOf, exerciseTextOf, stepRepliesOf } from '../exercises/plan-of';
+import { builtInSteps } from '../goals/exercise-steps';
 import { allLayoutsOf, containerTable, finalLayout, resultParts } from './exercise-result';
 import {
   entryLines,

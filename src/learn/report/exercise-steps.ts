@@ -1,7 +1,7 @@
 import { formatTimestamp, notePart, type ReportCell, type SectionPart } from '../../core/document';
-import type { BuiltInStepId } from '../../core/model/exercise-steps';
 import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import type { BuiltInStepId } from '../../core/stored/built-in-steps';
 import { type ConsoleEntry, hasEntrySucceeded, promptOf } from '../console/entry';
 import { REPLICATION_FIELDS } from '../goals/evidence';
 import type { NodeLayout } from '../goals/layout';

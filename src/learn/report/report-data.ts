@@ -1,6 +1,5 @@
 /** The result that an HTML report carries for grading. */
 
-import type { HELP_KINDS } from '../../core/model/exercise-progress';
 import {
   guardForFields,
   isBoolean,
@@ -12,6 +11,7 @@ import {
   optional,
 } from '../../core/model/util/guards';
 import { isRecord, parseJson } from '../../core/model/util/json';
+import type { HELP_KINDS } from '../../core/stored/exercise-progress';
 
 /** Raise it only for a change that readers of this format would misread. */
 export const REPORT_FORMAT_VERSION = 1;

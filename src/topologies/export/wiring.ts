@@ -1,5 +1,6 @@
 import { ownSlots } from '../../core/model/cluster-facts';
-import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { supports } from '../../core/model/images/server-capabilities';
+import type { ServerVersion } from '../../core/model/images/server-version';
 import { isBeingWired } from '../../core/model/manual-mode';
 import { quoteConfigArg } from '../../core/model/quoting';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
@@ -156,7 +157,7 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
       title: text('Assign the slots'),
       why: [
         text('Every key belongs to one of 16384 slots, and every slot needs a master.'),
-        ...(isVersionAtLeast(server, 7, 0)
+        ...(supports(server, 'slotRanges')
           ? []
           : [
               text(
@@ -173,7 +174,7 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
 }
 
 function addSlotsCommand(server: ServerVersion, slots: readonly SlotRange[]): string {
-  return isVersionAtLeast(server, 7, 0)
+  return supports(server, 'slotRanges')
     ? `CLUSTER ADDSLOTSRANGE ${slots.flat().join(' ')}`
     : `CLUSTER ADDSLOTS ${slots.map(([first, last]) => `{${first}..${last}}`).join(' ')}`;
 }

@@ -100,8 +100,8 @@ export const NODE_ACTIONS = {
     capability: 'pausable',
     run: (monitor, nodeIds, operation) =>
       pauseNodes(monitor, nodeIds, operation, {
-        // In an exercise, the learner is meant to see what a master does when it wakes up.
-        withoutWritePause: nodeIds.filter((id) => monitor.store.findNode(id)?.topology.exercise),
+        // In manual mode, the user is meant to see what a master does when it wakes up.
+        withoutWritePause: nodeIds.filter((id) => monitor.store.findNode(id)?.topology.manual),
       }),
     confirm: confirmPaused,
     doing: (subject) => text('Pausing {0}', subject),

@@ -28,6 +28,7 @@ import { nodeHandles } from '../nodes/node-handle';
 import { refreshTimeSeries } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { runLockedStep } from '../operations/locks';
 import { beyondRepairFailure } from '../rebuild/rebuild-topology';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
 import { undoLeftoverChanges } from '../temporary-changes/undo-leftover-changes';
@@ -91,11 +92,9 @@ export async function createOrStart(
     for (const what of await undoLeftoverChanges(monitor, existingTopology.id, ids))
       remarks.push({ node: ids[0] ?? '', what });
   }
-  const runLocked = <T>(action: (lockedOperation: OperationContext) => Promise<T>): Promise<T> =>
-    operation.withLock ? operation.withLock(action) : action(operation);
   if ((await readSentinelPauses(engine, existingTopology)).length > 0)
     remarks.push(
-      ...(await runLocked((lockedOperation) =>
+      ...(await runLockedStep(operation, (lockedOperation) =>
         resumeSentinels(monitor, existingTopology.id, lockedOperation),
       )),
     );
@@ -105,7 +104,7 @@ export async function createOrStart(
   await waitUntilVerified(monitor, existingTopology.id, READY_TIMEOUT_MS, operation);
   // It is not ready for a failover while an interrupted restart still holds that off.
   if (holdsIn(await readTakeDownRecords(engine, existingTopology.id)).length > 0)
-    await runLocked((lockedOperation) =>
+    await runLockedStep(operation, (lockedOperation) =>
       releaseHolds({ monitor, operation: lockedOperation }, existingTopology.id),
     );
   return { id: existingTopology.id, made: false, ...(remarks.length > 0 && { remarks }) };

@@ -9,9 +9,9 @@ import {
   WindowsContainersFailure,
 } from '../../core/docker/engine-errors';
 import { displayRoleOf, nodeCapabilities } from '../../core/model/capabilities';
-import { hidesFindings } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
+import { hidesFindings } from '../../core/model/manual-mode';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { EngineStatus } from '../../core/monitor/store';

@@ -1,15 +1,15 @@
 import { env, type Uri, window } from 'vscode';
 import { renderMarkdown } from '../../core/document';
 import { topologyCapabilities } from '../../core/model/capabilities';
-import { localizedStringToText } from '../../core/model/exercise-plan';
-import { notesOf } from '../../core/model/exercise-progress';
-import { builtInSteps, stepCount } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
+import { localizedStringToText } from '../../core/stored/exercise-plan';
+import { notesOf } from '../../core/stored/exercise-progress';
 import { explainTopology, reportTopology } from '../../diagnosis/reports/report';
 import type { ExerciseInProgress } from '../../learn/exercises/exercise-work';
 import { exercisePlanOf, exerciseTextOf, WIRING_PLANS } from '../../learn/exercises/plan-of';
 import { furthestAttempts, isSameExercise, listExerciseAttempts } from '../../learn/exercises/results';
+import { builtInSteps, stepCount } from '../../learn/goals/exercise-steps';
 import { renderReportHtml } from '../../learn/report/exercise-html';
 import type { ExerciseReport } from '../../learn/report/exercise-report';
 import { reportExercises } from '../../learn/report/report-exercises';

@@ -1,11 +1,10 @@
 import { type QuickPickItem, QuickPickItemKind, Uri, window } from 'vscode';
-import { type ExercisePlan, localizedStringToText } from '../../core/model/exercise-plan';
-import { currentBuiltInStep, currentStepIndex } from '../../core/model/exercise-steps';
 import { Failure, requireExisting, warnOnError } from '../../core/model/failure';
 import { serverImagesAmong } from '../../core/model/images/official-images';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import { type ExercisePlan, localizedStringToText } from '../../core/stored/exercise-plan';
 import { COURSE } from '../../learn/exercises/course';
 import { assertEngineCanRun, endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
 import { parseExerciseFile } from '../../learn/exercises/file/exercise-file';
@@ -18,6 +17,7 @@ import {
   storeExerciseResult,
 } from '../../learn/exercises/results';
 import { doExerciseStep } from '../../learn/exercises/runner/runner';
+import { currentBuiltInStep, currentStepIndex } from '../../learn/goals/exercise-steps';
 import { tearDownTopology } from '../../topologies/create/create';
 import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import { fileNameOf } from '../../topologies/topology-file/topology-file-name';

@@ -1,8 +1,8 @@
-import { stepCount } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { storeExerciseResult } from '../../learn/exercises/results';
 import { answerQuestion, askForHelp, runStepActions, watchSteps } from '../../learn/exercises/runner/runner';
+import { stepCount } from '../../learn/goals/exercise-steps';
 import type { StepCall } from '../../protocol';
 import type { CommandContext } from '../core/command-context';
 import { errorSentence } from '../core/localize';

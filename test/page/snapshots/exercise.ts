@@ -1,5 +1,5 @@
-import { type ExercisePlan, mapRolesToNodeNames } from '../../../src/core/model/exercise-plan';
-import type { ExerciseNote } from '../../../src/core/model/exercise-progress';
+import { type ExercisePlan, mapRolesToNodeNames } from '../../../src/core/stored/exercise-plan';
+import type { ExerciseNote } from '../../../src/core/stored/exercise-progress';
 import type { PageSnapshot } from '../../../src/protocol';
 
 export type Happened<Note = ExerciseNote> = Note extends unknown ? Omit<Note, 'at'> : never;

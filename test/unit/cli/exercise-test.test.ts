@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { exerciseTestLines, exerciseTestResultOf } from '../../../src/cli/learn/exercise-test';
-import type { ExercisePlan } from '../../../src/core/model/exercise-plan';
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
+import type { ExercisePlan } from '../../../src/core/stored/exercise-plan';
 import { exerciseSpec } from '../../../src/learn/exercises/exercise';
 
 const plan: ExercisePlan = {

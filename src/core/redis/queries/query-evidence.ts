@@ -1,3 +1,4 @@
+import { lacks } from '../../model/images/server-capabilities';
 import type { AccessEvidence } from '../../model/observed/evidence/access';
 import type { ServerAuthRules } from '../../model/observed/evidence/auth-rules';
 import type { SlotKeys } from '../../model/observed/evidence/cluster';
@@ -35,10 +36,8 @@ async function queryAccessEvidence(
 ): Promise<AccessEvidence> {
   const acl = Array.isArray(replies.acl) ? replies.acl.map(String) : undefined;
   const version = info.get('redis_version') ?? '';
-  // Before 6.0 there are no users, and sentinels have none before 6.2.
-  const deniedWithoutAcl = (kind === 'data' ? /^[2-5]\./ : /^([2-5]\.|6\.0\.)/).test(version)
-    ? []
-    : undefined;
+  const lacksAcl = lacks({ product: 'redis', version }, kind === 'data' ? 'acl' : 'sentinelAcl');
+  const deniedWithoutAcl = lacksAcl ? [] : undefined;
   const commands = kind === 'sentinel' ? SENTINEL_PEER_COMMANDS : undefined;
   const deniedCommands = acl
     ? await queryDeniedCommands(connection, acl, commands, version)

@@ -1,7 +1,7 @@
-import type { ExercisePlan } from '../../../core/model/exercise-plan';
 import { Failure } from '../../../core/model/failure';
 import { joinTexts, text } from '../../../core/model/text';
 import { isRecord } from '../../../core/model/util/json';
+import type { ExercisePlan } from '../../../core/stored/exercise-plan';
 import { packRecords } from '../../../core/stored/records';
 import {
   type CheckedFields,

@@ -1,6 +1,10 @@
 /** Finds what can be wrong with an exercise whose fields all have the right types. */
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Spec } from '../../../core/model/spec';
+import { nameList, type Text, text } from '../../../core/model/text';
+import { closestWord } from '../../../core/model/util/closest-word';
+import { BUILT_IN_STEPS } from '../../../core/stored/built-in-steps';
 import {
   EXERCISE_PLACEHOLDER,
   type ExerciseAction,
@@ -13,11 +17,7 @@ import {
   NODE_GROUPS,
   type NodeSelector,
   type ReplyExpectation,
-} from '../../../core/model/exercise-plan';
-import { BUILT_IN_STEPS } from '../../../core/model/exercise-steps';
-import type { Spec } from '../../../core/model/spec';
-import { nameList, type Text, text } from '../../../core/model/text';
-import { closestWord } from '../../../core/model/util/closest-word';
+} from '../../../core/stored/exercise-plan';
 import { ALL_RULES } from '../../../diagnosis/findings/evaluate-rules';
 import { nodeSpecs } from '../../../topologies/create/plan-topology';
 import {

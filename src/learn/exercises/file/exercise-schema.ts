@@ -4,7 +4,7 @@
  */
 
 import * as z from 'zod/mini';
-import { EXERCISE_NODE_ACTIONS, NODE_GROUPS } from '../../../core/model/exercise-plan';
+import { EXERCISE_NODE_ACTIONS, NODE_GROUPS } from '../../../core/stored/exercise-plan';
 
 const described = <T extends z.ZodMiniType>(type: T, description: string): T =>
   type.check(z.describe(description));

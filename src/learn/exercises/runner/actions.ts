@@ -7,8 +7,6 @@ import {
 } from '../../../core/docker/containers/containers';
 import { startServerContainer } from '../../../core/docker/servers/start-server';
 import { ownSlots } from '../../../core/model/cluster-facts';
-import type { EXERCISE_NODE_ACTIONS, ExerciseAction, ExerciseCheck } from '../../../core/model/exercise-plan';
-import type { RecordedReply } from '../../../core/model/exercise-progress';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { hasProcess, isPaused } from '../../../core/model/node-presence';
 import type { OperationContext } from '../../../core/model/operation-context';
@@ -19,6 +17,12 @@ import { type Text, text } from '../../../core/model/text';
 import { requireContainer, votingMasters } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
+import type {
+  EXERCISE_NODE_ACTIONS,
+  ExerciseAction,
+  ExerciseCheck,
+} from '../../../core/stored/exercise-plan';
+import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { poll } from '../../../core/wait';
 import { failWith } from '../../../topologies/nodes/server-errors';
 import { settleAll } from '../../../topologies/nodes/wait';

@@ -1,12 +1,12 @@
 import type { Application } from '../../../core/application';
-import type { ExerciseCheck } from '../../../core/model/exercise-plan';
-import type { RecordedReply } from '../../../core/model/exercise-progress';
-import { hidesFindings } from '../../../core/model/exercise-steps';
 import { describeWithCause, onFailure, requireExisting } from '../../../core/model/failure';
 import { seriousFindings } from '../../../core/model/health/topology-health';
+import { hidesFindings } from '../../../core/model/manual-mode';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
+import type { ExerciseCheck } from '../../../core/stored/exercise-plan';
+import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { timeLimits } from '../../../core/time-limits';
 import { exerciseTextOf } from '../plan-of';
 import { ExerciseConnections, excerptOfReply } from './clients';

@@ -1,4 +1,3 @@
-import type { RecordedReply } from '../../../core/model/exercise-progress';
 import {
   Cancelled,
   errorMessage,
@@ -10,6 +9,7 @@ import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ServerAccess } from '../../../core/monitor/roles';
+import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { joinCommandLine } from '../../console/command-line';
 import { ConsoleConnection } from '../../console/console-connection';
 import { maskLine, maskReply } from '../../console/hide-passwords';

@@ -1,11 +1,11 @@
+import { Failure } from '../../../core/model/failure';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
 import {
   EXERCISE_PLACEHOLDER,
   type NodeSelector,
   type ReplyExpectation,
-} from '../../../core/model/exercise-plan';
-import { Failure } from '../../../core/model/failure';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { type Text, text } from '../../../core/model/text';
+} from '../../../core/stored/exercise-plan';
 import { parseConsoleRedirection } from '../../console/addresses';
 import { splitCommandLine } from '../../console/command-line';
 import { decodeUtf8, type TypedReply } from '../../console/typed-command';

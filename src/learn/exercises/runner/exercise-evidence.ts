@@ -2,8 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { readLogTail } from '../../../core/docker/containers/logs';
 import { readContainerFile } from '../../../core/docker/files/files';
 import { ownSlots } from '../../../core/model/cluster-facts';
-import type { RecordedReply } from '../../../core/model/exercise-progress';
-import { builtInSteps, EXERCISE_MASTER_NAME } from '../../../core/model/exercise-steps';
 import { requireExisting, warnOnError } from '../../../core/model/failure';
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import { includesSlot } from '../../../core/model/slot-ranges';
@@ -18,6 +16,7 @@ import {
 } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/collections';
 import { deepEqual } from '../../../core/model/util/deep-equal';
+import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { timeLimits } from '../../../core/time-limits';
 import { settleAll } from '../../../topologies/nodes/wait';
 import { joinCommandLine, splitCommandLine } from '../../console/command-line';
@@ -32,6 +31,7 @@ import {
   latestEvidenceEntries,
   REPLICATION_FIELDS,
 } from '../../goals/evidence';
+import { builtInSteps, EXERCISE_MASTER_NAME } from '../../goals/exercise-steps';
 import { nodeLayoutsOf } from '../../goals/layout';
 import { ExerciseConnections, excerptOfReply } from './clients';
 

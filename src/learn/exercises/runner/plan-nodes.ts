@@ -1,7 +1,5 @@
 /** Finds the nodes that a plan names. It does no I/O, because the dashboard shows commands with it. */
 
-import { EXERCISE_PLACEHOLDER, type NodeSelector } from '../../../core/model/exercise-plan';
-import { notesOf } from '../../../core/model/exercise-progress';
 import { Failure } from '../../../core/model/failure';
 import { MASK } from '../../../core/model/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -14,6 +12,8 @@ import {
   sentinelNodes,
   votingMasters,
 } from '../../../core/model/topology';
+import { EXERCISE_PLACEHOLDER, type NodeSelector } from '../../../core/stored/exercise-plan';
+import { notesOf } from '../../../core/stored/exercise-progress';
 import { clusterIdOf } from '../../console/addresses';
 
 /** In a cluster, `current-master` is any master, which then redirects. */

@@ -1,22 +1,22 @@
 /** What a learner can do with the open step of an exercise. All state is on the engine, so any window can go on. */
 
 import type { Application } from '../../../core/application';
-import type { ExerciseAction, ExerciseStep } from '../../../core/model/exercise-plan';
+import { errorMessage, Failure, requireExisting } from '../../../core/model/failure';
+import type { OperationContext } from '../../../core/model/operation-context';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import type { ExerciseAction, ExerciseStep } from '../../../core/stored/exercise-plan';
 import {
   type ExerciseNote,
   type ExerciseProgress,
   type HELP_KINDS,
   notesOf,
   type RecordedReply,
-} from '../../../core/model/exercise-progress';
-import { currentBuiltInStep, currentStepIndex } from '../../../core/model/exercise-steps';
-import { errorMessage, Failure, requireExisting } from '../../../core/model/failure';
-import type { OperationContext } from '../../../core/model/operation-context';
-import type { TopologySnapshot } from '../../../core/model/snapshot';
-import { type Text, text } from '../../../core/model/text';
+} from '../../../core/stored/exercise-progress';
 import { poll } from '../../../core/wait';
 import { runOperation } from '../../../topologies/run-operation';
 import { transcriptOf } from '../../console/transcript';
+import { currentBuiltInStep, currentStepIndex } from '../../goals/exercise-steps';
 import { writeExerciseNote } from '../exercise-records';
 import { exerciseTrackerOf } from '../exercise-tracker';
 import { performExerciseStep } from '../perform-step';

@@ -5,7 +5,6 @@ import {
   nodeCapabilities,
 } from '../../../core/model/capabilities';
 import { ownSlots } from '../../../core/model/cluster-facts';
-import { currentStepIndex } from '../../../core/model/exercise-steps';
 import { shortId } from '../../../core/model/format';
 import {
   describeMembers,
@@ -49,6 +48,7 @@ import {
   type Shard,
   usesTls,
 } from '../../../core/model/topology';
+import { currentStepIndex } from '../../../learn/goals/exercise-steps';
 import { temporaryLabel, temporaryWarning } from '../../../topologies/runs/temporary';
 import type { CommandId } from '../../command-ids';
 import { editorCapabilities } from '../editor-capabilities';

@@ -1,13 +1,14 @@
 import { afterEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { type BuiltInStepId, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
+import type { BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
 import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
+import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';

@@ -1,19 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { peersOf } from '../../../../src/core/model/cluster-facts';
-import {
-  BUILT_IN_STEPS,
-  type BuiltInStepId,
-  currentBuiltInStep,
-} from '../../../../src/core/model/exercise-steps';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { intersectSlots } from '../../../../src/core/model/slot-ranges';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
+import { BUILT_IN_STEPS, type BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
 import { joinCommandLine } from '../../../../src/learn/console/command-line';
 import { hasEntrySucceeded } from '../../../../src/learn/console/entry';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
+import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { awaitsDiagnosis, findShortcomings, isStepReached } from '../../../../src/learn/goals/progress';
 import { checkAllMonitor } from '../../../../src/learn/goals/sentinel-goals';
 import { pickOne, randomNumbers } from '../../../lab/random';

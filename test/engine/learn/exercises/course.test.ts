@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ExercisePlan } from '../../../../src/core/model/exercise-plan';
 import { render } from '../../../../src/core/model/text';
+import type { ExercisePlan } from '../../../../src/core/stored/exercise-plan';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { testExercise } from '../../../../src/learn/exercises/test-exercise';
 import { work } from '../../../fixtures/fixture';

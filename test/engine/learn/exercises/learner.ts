@@ -1,9 +1,9 @@
 import { expect, onTestFinished } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import type { ExercisePlan } from '../../../../src/core/model/exercise-plan';
 import { requireExisting } from '../../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { render } from '../../../../src/core/model/text';
+import type { ExercisePlan } from '../../../../src/core/stored/exercise-plan';
 import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { fillPlaceholders, requirePlanNodes } from '../../../../src/learn/exercises/runner/plan-nodes';

@@ -1,9 +1,10 @@
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { type BuiltInStepId, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
 import { intersectSlots } from '../../../../src/core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { observedRole, sentinelViewsOf } from '../../../../src/core/model/topology';
+import type { BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
+import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { isStepReached } from '../../../../src/learn/goals/progress';
 import { allotSlots } from '../../../../src/topologies/server-config/cluster-config';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ExercisePlan } from '../../../../src/core/model/exercise-plan';
-import { notesOf } from '../../../../src/core/model/exercise-progress';
 import { requireExisting } from '../../../../src/core/model/failure';
+import type { ExercisePlan } from '../../../../src/core/stored/exercise-plan';
+import { notesOf } from '../../../../src/core/stored/exercise-progress';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { startExercise } from '../../../../src/learn/exercises/exercise';

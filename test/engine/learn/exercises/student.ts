@@ -1,10 +1,10 @@
 import { onTestFinished } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
 import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
+import { BUILT_IN_STEPS } from '../../../../src/core/stored/built-in-steps';
 import { createEngineApplication } from '../../../../src/features';
 import { addressArgsOf } from '../../../../src/learn/console/addresses';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';

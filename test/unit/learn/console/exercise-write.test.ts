@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { ExerciseProgress } from '../../../../src/core/stored/exercise-progress';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
 import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { advanceExercise, isStepReached } from '../../../../src/learn/goals/progress';

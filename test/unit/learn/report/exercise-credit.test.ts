@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
+import { BUILT_IN_STEPS } from '../../../../src/core/stored/built-in-steps';
 import { type ConsoleEntry, warningNote } from '../../../../src/learn/console/entry';
 import { nodeLayoutsOf } from '../../../../src/learn/goals/layout';
 import { groupCommandsByStep, solutionOf } from '../../../../src/learn/report/exercise-steps';

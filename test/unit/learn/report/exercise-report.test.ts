@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { renderMarkdown } from '../../../../src/core/document';
-import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
 import { render } from '../../../../src/core/model/text';
+import { BUILT_IN_STEPS } from '../../../../src/core/stored/built-in-steps';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { isLayout, nodeLayoutsOf } from '../../../../src/learn/goals/layout';
 import { buildExerciseReport } from '../../../../src/learn/report/exercise-report';

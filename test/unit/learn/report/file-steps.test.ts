@@ -1,9 +1,9 @@
 import { marked } from 'marked';
 import { expect, test } from 'vitest';
 import { renderMarkdown } from '../../../../src/core/document';
-import type { ExercisePlan, ExerciseStep } from '../../../../src/core/model/exercise-plan';
-import type { ExerciseNote } from '../../../../src/core/model/exercise-progress';
 import { render, type Text } from '../../../../src/core/model/text';
+import type { ExercisePlan, ExerciseStep } from '../../../../src/core/stored/exercise-plan';
+import type { ExerciseNote } from '../../../../src/core/stored/exercise-progress';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import type { ExerciseWork } from '../../../../src/learn/exercises/exercise-work';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';

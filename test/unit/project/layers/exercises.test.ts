@@ -7,18 +7,10 @@ const MAY_KNOW_EXERCISES =
 
 /** This list may only get shorter. */
 const EXCEPTIONS = [
-  // The snapshot carries the progress of its exercise for learn and the front ends.
-  'src/core/model/exercise-plan.ts',
-  'src/core/model/exercise-progress.ts',
-  'src/core/model/exercise-steps.ts',
-  'src/core/model/snapshot.ts',
   // The hooks that record a node action and keep the result of a removed topology, and their callers.
   'src/core/application.ts',
   'src/topologies/node-actions/node-actions.ts',
   'src/topologies/up/propose-creation.ts',
-  // These have yet to read `manual` instead.
-  'src/diagnosis/evidence/diagnostics.ts',
-  'src/topologies/start-stop/lifecycle.ts',
 ];
 
 test('only learn, the front ends and the stored records know of exercises', () => {

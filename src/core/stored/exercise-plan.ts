@@ -1,7 +1,7 @@
 /** An exercise as its file describes it. Plans are stored as they are, so a field can be added, but never changed. */
 
-import type { Shape } from './spec';
-import type { Text } from './text';
+import type { Shape } from '../model/spec';
+import type { Text } from '../model/text';
 
 /** A text in one language, or in each that the editor speaks. `<master>` and the like stand for the names of nodes. */
 export type LocalizedString = string | { readonly en: string; readonly 'zh-cn'?: string };

@@ -1,22 +1,18 @@
-import { type ExercisePlan, hasBuiltInSteps } from './exercise-plan';
-import { type ExerciseProgress, notesOf } from './exercise-progress';
-import type { TopologySnapshot } from './snapshot';
-import type { Shape } from './spec';
-import { type Text, text } from './text';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { BUILT_IN_STEPS, type BuiltInStepId } from '../../core/stored/built-in-steps';
+import { type ExercisePlan, hasBuiltInSteps } from '../../core/stored/exercise-plan';
+import { type ExerciseProgress, notesOf } from '../../core/stored/exercise-progress';
+
+declare module '../../core/model/snapshot' {
+  interface TopologySnapshot {
+    /** Set if its nodes were created for an exercise that has not been ended. Earlier folders read `manual`. */
+    readonly exercise?: ExerciseProgress | undefined;
+  }
+}
 
 /** The name under which the learner's sentinels monitor the master. */
 export const EXERCISE_MASTER_NAME = 'mymaster';
-
-/** The built-in steps, which wire each shape. Progress is stored as a count, so steps can only be added at the end. */
-const STEP_IDS = {
-  replication: ['firstReplica', 'secondReplica', 'write'],
-  sentinel: ['replicas', 'monitor', 'timeouts', 'failover', 'rejoin', 'writeAgain'],
-  cluster: ['meet', 'pair', 'slots', 'spread'],
-} as const;
-
-export type BuiltInStepId = (typeof STEP_IDS)[Shape][number];
-
-export const BUILT_IN_STEPS: Readonly<Record<Shape, readonly BuiltInStepId[]>> = STEP_IDS;
 
 /** Until these steps are done, the nodes cannot work as a topology. */
 const WIRING_STEPS: readonly BuiltInStepId[] = [
@@ -63,7 +59,7 @@ export function hasWiringLeft(snapshot: TopologySnapshot): boolean {
 }
 
 /** Whether a learner is meant to find the cause of a fault, and has not asked for the findings. */
-export const hidesFindings = (snapshot: TopologySnapshot): boolean =>
+export const isUnaidedRepair = (snapshot: TopologySnapshot): boolean =>
   activeExerciseKind(snapshot) === 'repair' &&
   !notesOf(snapshot.exercise ?? {}, 'help').some(({ help }) => help === 'findings');
 

@@ -1,6 +1,6 @@
+import type { Shape } from '../model/spec';
+import type { Text } from '../model/text';
 import type { ExerciseNodeNames, ExercisePlan } from './exercise-plan';
-import type { Shape } from './spec';
-import type { Text } from './text';
 
 /** How far a learner has got with an exercise. */
 export interface ExerciseProgress {

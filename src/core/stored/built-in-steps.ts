@@ -1,0 +1,12 @@
+import type { Shape } from '../model/spec';
+
+/** The built-in steps, which wire each shape. Progress is stored as a count, so steps can only be added at the end. */
+const STEP_IDS = {
+  replication: ['firstReplica', 'secondReplica', 'write'],
+  sentinel: ['replicas', 'monitor', 'timeouts', 'failover', 'rejoin', 'writeAgain'],
+  cluster: ['meet', 'pair', 'slots', 'spread'],
+} as const;
+
+export type BuiltInStepId = (typeof STEP_IDS)[Shape][number];
+
+export const BUILT_IN_STEPS: Readonly<Record<Shape, readonly BuiltInStepId[]>> = STEP_IDS;

@@ -126,7 +126,7 @@ export type MessageToPage =
       /** The last five minutes of every node. */
       readonly history: HistoryData;
       /** The newest entries, oldest first. */
-      readonly timeline: readonly ActivityEntry[];
+      readonly activity: readonly ActivityEntry[];
     }
   | {
       readonly kind: 'update';
@@ -136,7 +136,7 @@ export type MessageToPage =
       readonly history: HistoryData;
     }
   /** Changes of the activity since the previous message of this kind, or since hydration. */
-  | ({ readonly kind: 'timeline' } & ActivityChange)
+  | ({ readonly kind: 'activity' } & ActivityChange)
   /** The migration this window is running, or how the last one ended. Both are undefined if there was none. */
   | ({ readonly kind: 'migration' } & MigrationStatus)
   | ({ readonly kind: 'console' } & ConsoleUpdate)
@@ -235,13 +235,13 @@ const GUARDS_BY_KIND: Readonly<Record<MessageToPage['kind'], Guard>> = {
     snapshot: objectWith({ nodes: Array.isArray }),
     translations: isRecord,
     history: recordWithValues(isRecord),
-    timeline: listOf(isActivityEntry),
+    activity: listOf(isActivityEntry),
   }),
   update: objectWith({
     update: objectWith({ nodes: listOf(isUpdatedNode), order: isStringArray }),
     history: recordWithValues(isRecord),
   }),
-  timeline: objectWith({ changed: listOf(isActivityEntry), removed: isStringArray }),
+  activity: objectWith({ changed: listOf(isActivityEntry), removed: isStringArray }),
   migration: objectWith({ progress: optional(isRecord), ended: optional(isRecord) }),
   console: objectWith({ modes: isRecord, entries: listOf(isConsoleEntry) }),
   open: (view) => REQUESTED_VIEW_GUARDS.some((guard) => guard(view)),
@@ -265,9 +265,9 @@ const hasKind = objectWith<MessageToPage>({ kind: oneOf(Object.keys(GUARDS_BY_KI
 
 /** Defaults for fields that are omitted from a message when they are empty. */
 const DEFAULTS_BY_KIND: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
-  hydrate: { history: {}, timeline: [] },
+  hydrate: { history: {}, activity: [] },
   update: { history: {} },
-  timeline: { changed: [], removed: [] },
+  activity: { changed: [], removed: [] },
 };
 
 /** Validates the outer structure of a message from the extension; undefined if it is malformed or not one of ours. */

@@ -264,7 +264,7 @@ function onMessage(message: MessageToPage): void {
   }
   if (message.kind === 'console') consoleModel.receive(message);
   if (message.kind === 'hydrate') setTranslations(message.translations);
-  if (message.kind === 'timeline' && state.kind === 'shown' && reportsSuccess(state.events, message))
+  if (message.kind === 'activity' && state.kind === 'shown' && reportsSuccess(state.events, message))
     runningActions.forgetFailures();
   const nextState = applyMessage(state, message);
   if (!nextState) {

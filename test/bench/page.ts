@@ -9,9 +9,9 @@ import { median } from '../lab/median';
 import type { Say } from '../lab/say';
 import { type Opened, type Pages, startPages } from '../page/browse';
 import { growth, HALF_AN_HOUR } from '../page/memory';
+import { many } from '../page/snapshots/activity';
 import { cluster, hundredNodes, thousandNodes } from '../page/snapshots/cluster';
 import { fiveMinutes, writing } from '../page/snapshots/history';
-import { many } from '../page/snapshots/timeline';
 import { costs, secondsOf } from '../page/update-costs';
 
 const PARSES = 40;
@@ -168,7 +168,7 @@ async function withPage<T>(
 ): Promise<T> {
   const opened = await pages.open({ reducedMotion: false });
   try {
-    await opened.show(snapshot, {}, { history: fiveMinutes(snapshot), timeline: many(200) });
+    await opened.show(snapshot, {}, { history: fiveMinutes(snapshot), activity: many(200) });
     return await act(opened);
   } finally {
     await opened.close();

@@ -40,7 +40,7 @@ export class Handover {
     await workbench.answerDialog(question, 'Fail Over');
   }
 
-  /** Expects the result in the tree, the picture and the timeline, and checks it with the servers. */
+  /** Expects the result in the tree, the picture and the activity, and checks it with the servers. */
   async seen(dashboard: Dashboard, picture: string): Promise<void> {
     const { workbench, testbed } = this.#me;
     const [from, to] = [this.#from.name, this.#to.name];

@@ -5,7 +5,7 @@ import { journey } from './journey';
 import { openSentinels, rowBeneath, rowOf, rowsOf, seeRow } from './tree';
 
 journey(
-  'what is selected and folded survives changes; the dashboard and its timeline survive a reload',
+  'what is selected and folded survives changes; the dashboard and its activity survive a reload',
   'reload',
   async (me) => {
     const { workbench, testbed, picture } = me;

@@ -4,6 +4,7 @@ import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, header, shape, sidePanel } from './parts';
+import { happened } from './snapshots/activity';
 import { cluster, clusterFailover, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
 import { clusterDrill, drilled, drills, sentinelDrill } from './snapshots/drill';
 import { crowdedSlot, lookAtHeat } from './snapshots/heat';
@@ -13,7 +14,6 @@ import { NOW } from './snapshots/nodes';
 import { copying, replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { linkDown, locked, paused, stopped, unreachable } from './snapshots/states';
-import { happened } from './snapshots/timeline';
 import { taggedThemes } from './themes';
 
 const { open } = pages();
@@ -37,7 +37,7 @@ for (const [theme, options] of taggedThemes) {
       heat: cluster(),
     };
     for (const [name, snapshot] of Object.entries({ ...states, hundred: hundredNodes() })) {
-      await o.show(snapshot, {}, { history: fiveMinutes(snapshot), timeline: happened });
+      await o.show(snapshot, {}, { history: fiveMinutes(snapshot), activity: happened });
       if (name === 'hole') {
         await o.page.locator('#find-key').fill('user:42');
         await o.page.locator('.unfold').click();
@@ -70,7 +70,7 @@ for (const [theme, options] of taggedThemes) {
     await o.send({ kind: 'migration', progress: running() });
     expect(await violations(o), 'migration').toEqual([]);
     for (const drill of [sentinelDrill, clusterDrill]) {
-      await o.show(cluster(), {}, { timeline: [...drills.slice(0, 2), drilled(drill)] });
+      await o.show(cluster(), {}, { activity: [...drills.slice(0, 2), drilled(drill)] });
       await o.send({ kind: 'open', drill: drill.at });
       await o.page.locator('summary').click();
       expect(await violations(o), `a drill of a ${drill.shape}`).toEqual([]);
@@ -84,7 +84,7 @@ for (const [theme, options] of taggedThemes) {
 
 test('everything is reached by Tab, in the order in which it stands, with a visible focus', async () => {
   const o = await open(NO_CONSOLE);
-  await o.show(cluster(), {}, { timeline: happened.slice(0, 1) });
+  await o.show(cluster(), {}, { activity: happened.slice(0, 1) });
   const reached: string[] = [];
   for (let i = 0; i < 60; i++) {
     await o.page.keyboard.press('Tab');
@@ -137,7 +137,7 @@ test('the first stop leads to the nodes, and a node has the focus when its menu 
 test('at 200 % zoom nothing is cut off', async () => {
   const o = await open({ width: 550, height: 450 });
   for (const snapshot of [sentinel(), clusterWithHole()]) {
-    await o.show(snapshot, {}, { history: fiveMinutes(snapshot), timeline: happened });
+    await o.show(snapshot, {}, { history: fiveMinutes(snapshot), activity: happened });
     expect(await o.page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(550);
   }
   await o.page.screenshot({ path: 'test-results/page/hole-zoomed.png', fullPage: true });

@@ -35,7 +35,7 @@ export interface Options {
 }
 
 /** The extension's records of a topology. */
-type Records = Pick<Extract<MessageToPage, { kind: 'hydrate' }>, 'history' | 'timeline'>;
+type Records = Pick<Extract<MessageToPage, { kind: 'hydrate' }>, 'history' | 'activity'>;
 
 /** The page in Chromium under its real CSP. The test plays the part of the extension. */
 export interface Opened {
@@ -140,7 +140,7 @@ async function openPage(tabs: Tabs, origin: string, address: string, options: Op
   return {
     page,
     send,
-    show: (snapshot, translations = {}, { history = {}, timeline = [] } = {}) =>
+    show: (snapshot, translations = {}, { history = {}, activity = [] } = {}) =>
       send({
         kind: 'hydrate',
         snapshot,
@@ -148,7 +148,7 @@ async function openPage(tabs: Tabs, origin: string, address: string, options: Op
         translations,
         now: NOW,
         history,
-        timeline,
+        activity,
       }),
     sent: () => page.evaluate(() => window.sent),
     offences: async () => [...offences, ...(await page.evaluate(() => window.violations))],

@@ -191,7 +191,7 @@ test.each([
   const o = await open();
   const everything = async (...happened: Happened[]): Promise<string> => {
     const snapshot = inExercise(broken(), planNamed(name), ...happened);
-    await o.show(snapshot, {}, { timeline: [aborted] });
+    await o.show(snapshot, {}, { activity: [aborted] });
     // An open slot is reported only once it has lasted.
     const update = { ...snapshot, order: snapshot.nodes.map(({ id }) => id) };
     await o.send({ kind: 'update', update, now: NOW + 60_000 });

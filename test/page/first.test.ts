@@ -13,7 +13,7 @@ const hydration: MessageToPage = {
   translations: {},
   now: NOW,
   history: {},
-  timeline: [],
+  activity: [],
 };
 
 test('what stands in the document is shown without a message; the page still asks for what is new', async () => {

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { pages } from './open-page';
+import { happened } from './snapshots/activity';
 import { cluster, movingSlots } from './snapshots/cluster';
 import { fiveMinutes } from './snapshots/history';
 import { midFailover, sentinel } from './snapshots/sentinel';
-import { happened } from './snapshots/timeline';
 
 const { open } = pages();
 const CHINESE = {
@@ -34,7 +34,7 @@ test('the whole Chinese bundle fits, wide and narrow', async () => {
   ] as const) {
     const { page, show, offences, close } = await open({ lang: 'zh-cn', width });
     for (const [name, snapshot] of Object.entries({ cluster: movingSlots(), sentinel: midFailover() })) {
-      await show(snapshot, bundle(), { history: fiveMinutes(snapshot), timeline: happened });
+      await show(snapshot, bundle(), { history: fiveMinutes(snapshot), activity: happened });
       await page.locator('.unfold').first().click();
       const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
       expect(overflow, `${name} ${look}`).toBeLessThanOrEqual(0);
@@ -54,7 +54,7 @@ test('no string for the user goes past t()', async () => {
   const marked = Object.fromEntries(templates.map((template) => [template, `¤${template}`]));
   const snapshots = { cluster: cluster(), sentinel: sentinel() };
   for (const [name, snapshot] of Object.entries(snapshots)) {
-    await show(snapshot, marked, { history: fiveMinutes(snapshot), timeline: happened });
+    await show(snapshot, marked, { history: fiveMinutes(snapshot), activity: happened });
     const bare = await page.evaluate(() =>
       [...document.querySelectorAll('h2, thead th, dt, .btn span, summary, .filters button, label')]
         .map((e) => e.lastChild?.textContent ?? '')

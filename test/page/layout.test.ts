@@ -8,6 +8,7 @@ import { nodeAddressOf } from '../../src/core/model/topology';
 import { cutOffTexts, outOfView } from './cut-off';
 import { type Opened, pages } from './open-page';
 import { bar, button, calls, header, shape, sidePanel } from './parts';
+import { takeover } from './snapshots/activity';
 import { cluster, clusterFailover } from './snapshots/cluster';
 import { fiveMinutes } from './snapshots/history';
 import { measured } from './snapshots/migration';
@@ -15,7 +16,6 @@ import { NOW } from './snapshots/nodes';
 import { replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { stopped } from './snapshots/states';
-import { takeover } from './snapshots/timeline';
 import { THEMES } from './themes';
 
 const { open } = pages();
@@ -64,7 +64,7 @@ describe.each([
 ])('in %s', (lang, translations) => {
   test('at 1440×900, findings use the room below the diagram, and leave it to the console', async () => {
     const o = await open({ ...LARGE, lang });
-    await o.show(sentinel(), translations, { timeline: [takeover] });
+    await o.show(sentinel(), translations, { activity: [takeover] });
     await o.send({ kind: 'findings', findings: [unresolved] });
     await header(o).locator('button[aria-pressed]').click();
     const findings = sidePanel(o).locator('.findings');
@@ -82,7 +82,7 @@ describe.each([
     await expectBelowDiagram(o, steps);
     await o.send({ kind: 'open', inspect: 'sessions/sessions-6379' });
     await expectBelowDiagram(o, steps);
-    await o.show(sentinel(), translations, { timeline: [takeover] });
+    await o.show(sentinel(), translations, { activity: [takeover] });
     await expectBelowDiagram(o, steps);
     await sidePanel(o).locator('h2 .btn').first().click();
     await expectBelowDiagram(o, steps);
@@ -189,7 +189,7 @@ test('the next dashboard has the console as the user left it', async () => {
 test('at 1024×700, the port of a node is not broken across lines', async () => {
   const o = await open(SMALL);
   const longer = JSON.stringify(sentinel()).replaceAll('172.30.4.', '192.168.176.1');
-  await o.show(JSON.parse(longer), undefined, { timeline: [takeover] });
+  await o.show(JSON.parse(longer), undefined, { activity: [takeover] });
   const linesOfPorts = await shape(o)
     .locator('.address')
     .evaluateAll((all) =>

@@ -14,21 +14,21 @@ const { open } = pages();
 
 const BETWEEN = { node: 'sessions/sessions-6380', heir: 'sessions/sessions-6379' };
 
-function timelineOf(...losses: DataLoss[]): ActivityLog {
-  const timeline = new ActivityLog();
-  timeline.merge(losses.map((loss) => toSharedEntry(lossEntry(loss, 'sentinel'))));
-  return timeline;
+function activityOf(...losses: DataLoss[]): ActivityLog {
+  const activity = new ActivityLog();
+  activity.merge(losses.map((loss) => toSharedEntry(lossEntry(loss, 'sentinel'))));
+  return activity;
 }
 
-const entriesOf = (timeline: ActivityLog): ActivityEntry[] => [...timeline.latest(10)];
+const entriesOf = (activity: ActivityLog): ActivityEntry[] => [...activity.latest(10)];
 
 test('a loss stays in the header, without a check mark, until it is dismissed', async () => {
   const o = await open({ width: 1100, height: 700 });
-  const timeline = timelineOf(
+  const activity = activityOf(
     { kind: 'discarded', ...BETWEEN, stream: 'a', at: NOW - 3_600_000, writes: { least: 480, most: 520 } },
     { kind: 'crashed', ...BETWEEN, stream: 'b', at: NOW - 5000, writes: { least: 0 } },
   );
-  await o.show(sentinel(), {}, { timeline: entriesOf(timeline) });
+  await o.show(sentinel(), {}, { activity: entriesOf(activity) });
   const line = header(o).getByRole('alert');
   expect(await line.textContent()).toMatch(
     /^sessions-6380 discarded about 500 writes that it had acknowledged.*split brain.*min-replicas-to-write/,
@@ -42,11 +42,11 @@ test('a loss stays in the header, without a check mark, until it is dismissed', 
   async function dismiss(label: string, { id = '' }: Partial<ActivityEntry> = {}): Promise<void> {
     await button(header(o), label).click();
     expect((await calls(o)).at(-1)).toMatchObject({ name: 'dismissLosses', entries: [id] });
-    const { revision } = timeline;
-    timeline.dismiss([id]);
-    await o.send({ kind: 'timeline', ...timeline.changesSince(revision) });
+    const { revision } = activity;
+    activity.dismiss([id]);
+    await o.send({ kind: 'activity', ...activity.changesSince(revision) });
   }
-  const [certain, doubtful] = entriesOf(timeline);
+  const [certain, doubtful] = entriesOf(activity);
   await dismiss('Dismiss (1 of 2)', certain);
   expect(await line.textContent()).toContain('whether its last writes reached sessions-6379 is unknown');
   await o.page.setViewportSize({ width: 520, height: 700 });
@@ -69,7 +69,7 @@ test('the banner and the entry lead to the lost writes, as far as a backup has t
     writes: { least: 3, most: 3 },
   } as const;
   const offered = async (more: { backup?: string; listedAfter?: number }): Promise<string[]> => {
-    await o.show(sentinel(), {}, { timeline: entriesOf(timelineOf({ ...loss, ...more })) });
+    await o.show(sentinel(), {}, { activity: entriesOf(activityOf({ ...loss, ...more })) });
     return o.page.locator('.loss-actions > *').allTextContents();
   };
   expect(await offered({})).toEqual(['Dismiss']);

@@ -20,7 +20,7 @@ test('a message that is unknown or malformed is refused, the extension is told, 
     { kind: '__proto__' },
     { kind: 'hydrate', snapshot: { nodes: 'many' } },
     { kind: 'update', update: { nodes: [null], order: [] } },
-    { kind: 'timeline', changed: [{}], removed: [] },
+    { kind: 'activity', changed: [{}], removed: [] },
     { kind: 'reply', id: 'x', result: {} },
   ];
   for (const message of strange) await o.send(message);

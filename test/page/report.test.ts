@@ -5,6 +5,7 @@ import { IOREDIS_REOPEN } from '../../src/topologies/connection-code/libraries/c
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, report, sidePanel } from './parts';
+import { happened } from './snapshots/activity';
 import { cluster } from './snapshots/cluster';
 import {
   clusterDrill,
@@ -19,7 +20,6 @@ import {
 import { withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { stopped } from './snapshots/states';
-import { happened } from './snapshots/timeline';
 
 const { open } = pages();
 
@@ -42,7 +42,7 @@ const figures = async (o: Opened): Promise<Record<string, string>> =>
 
 test('a drill opens from the activity in the place of the picture, and Escape leads back to where it was opened', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: [...happened, ...drills] });
+  await o.show(sentinel(), {}, { activity: [...happened, ...drills] });
   expect(await button(sidePanel(o), 'Open Report').count()).toBe(3);
   await button(sidePanel(o), 'Open Report').first().focus();
   await o.page.keyboard.press('Enter');
@@ -72,7 +72,7 @@ test('a drill opens from the activity in the place of the picture, and Escape le
 
 test('the wait is marked where writes stop, and what happened then shows what it was made of', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: drills });
+  await o.show(sentinel(), {}, { activity: drills });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   const chart = report(o).getByRole('img');
   expect(await chart.getAttribute('aria-label')).toBe('Writes to sessions-6379 were interrupted for 6.2 s');
@@ -102,7 +102,7 @@ test('the wait is marked where writes stop, and what happened then shows what it
 
 test('in a cluster each client has its own line, and the verdict names the one that waited the longest', async () => {
   const o = await open();
-  await o.show(cluster(), {}, { timeline: [drilled(clusterDrill)] });
+  await o.show(cluster(), {}, { activity: [drilled(clusterDrill)] });
   await o.send({ kind: 'open', drill: clusterDrill.at });
   expect(await verdict(o)).toBe(
     'Clients could not write to orders-7000 for 7.4 s, and 3 acknowledged writes were lost',
@@ -124,7 +124,7 @@ test('in a cluster each client has its own line, and the verdict names the one t
 test('who still waits when the drill ends cannot write again', async () => {
   const o = await open();
   const felt = sentinelDrill.felt.map((client) => ({ ...client, waits: [{ fromMs: 30, forMs: 19_010 }] }));
-  await o.show(sentinel(), {}, { timeline: [drilled({ ...sentinelDrill, felt })] });
+  await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, felt })] });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   expect(await verdict(o)).toContain('Clients could not write for 19 s');
   expect(await report(o).textContent()).not.toContain('Clients can write again');
@@ -133,7 +133,7 @@ test('who still waits when the drill ends cannot write again', async () => {
 
 test('earlier drills are compared by their waits, and each leads to its own report', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: drills });
+  await o.show(sentinel(), {}, { activity: drills });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   const runs = report(o).locator('.run');
   expect(await runs.locator('.n').allTextContents()).toEqual(['6.2 s', 'none', '31 s']);
@@ -145,7 +145,7 @@ test('earlier drills are compared by their waits, and each leads to its own repo
 
 test('Compare shows two drills side by side, with the version and settings that differed', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: drills });
+  await o.show(sentinel(), {}, { activity: drills });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   await button(report(o), 'Compare').click();
   const section = report(o).locator('.side-by-side');
@@ -176,7 +176,7 @@ test('Compare shows two drills side by side, with the version and settings that 
 
 test('it is copied and saved by the extension, which may refuse; the same drill concerns who is master now', async () => {
   const o = await open(NO_CONSOLE);
-  await o.show(midFailover(), {}, { timeline: drills });
+  await o.show(midFailover(), {}, { activity: drills });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   await button(report(o), 'Copy as Markdown').click();
   const copied = { name: 'report', action: 'copyReport', drill: sentinelDrill.at };
@@ -195,7 +195,7 @@ test('it is copied and saved by the extension, which may refuse; the same drill 
     action: 'drill',
     fault: 'kill',
   });
-  await o.show(withNode(sentinel(), 'sessions-6379', stopped), {}, { timeline: drills });
+  await o.show(withNode(sentinel(), 'sessions-6379', stopped), {}, { activity: drills });
   expect(await button(report(o), 'Run Again').getAttribute('aria-disabled')).toBe('true');
   await o.close();
 });
@@ -209,7 +209,7 @@ test('a script that failed is not hidden by clients that noticed nothing, and is
   await o.show(
     sentinel(),
     {},
-    { timeline: [drilled({ ...sentinelDrill, fault: 'none', rescue, felt, script, health })] },
+    { activity: [drilled({ ...sentinelDrill, fault: 'none', rescue, felt, script, health })] },
   );
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   expect(await verdict(o)).toBe('Clients never had to wait, but 40 acknowledged writes were lost');
@@ -226,17 +226,17 @@ test('a script that failed is not hidden by clients that noticed nothing, and is
 test('a reload of the window shows it again; one that is gone leaves the picture', async () => {
   const kept = { topologyId: 'sessions', drill: sentinelDrill.at };
   const o = await open({ kept });
-  await o.show(sentinel(), {}, { timeline: drills });
+  await o.show(sentinel(), {}, { activity: drills });
   expect(await verdict(o)).toContain('6.2 s');
   expect(await o.page.evaluate(() => window.kept)).toMatchObject(kept);
-  await o.show(sentinel(), {}, { timeline: [] });
+  await o.show(sentinel(), {}, { activity: [] });
   expect(await report(o).count()).toBe(0);
   await o.close();
 });
 
 test('it tells which of your programs came back, and what usually helps the others', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: [drilled({ ...sentinelDrill, programs })] });
+  await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, programs })] });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   const rows = await report(o)
     .locator('tbody tr')
@@ -268,14 +268,14 @@ test('it tells which of your programs came back, and what usually helps the othe
     .evaluate((e) => e.scrollWidth - e.clientWidth);
   expect(hidden, 'nothing has to be scrolled for').toBe(0);
   expect(await o.offences()).toEqual([]);
-  await o.show(sentinel(), {}, { timeline: [drilled({ ...sentinelDrill, programs: [] })] });
+  await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, programs: [] })] });
   await expect.poll(() => report(o).textContent()).toContain('None of your programs was connected.');
   await o.close();
 });
 
 test('headline, figures and chart are those of your program, after the line to copy; the test clients are folded', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: [drilled({ ...sentinelDrill, programs: [hungProgram] })] });
+  await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, programs: [hungProgram] })] });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   expect(await verdict(o)).toBe('shop hung, was interrupted for 37 s, and lost 371 writes.');
   expect(await visibleText(report(o))).toMatch(
@@ -308,7 +308,7 @@ test('Compare shows how your program has improved', async () => {
   await o.show(
     sentinel(),
     {},
-    { timeline: [before, { ...sentinelDrill, programs: [curedProgram] }].map(drilled) },
+    { activity: [before, { ...sentinelDrill, programs: [curedProgram] }].map(drilled) },
   );
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   await button(report(o), 'Compare').click();
@@ -321,7 +321,7 @@ test('Compare shows how your program has improved', async () => {
 
 test('a report on your programs without a drill opens from the activity too, and is copied', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: [watched] });
+  await o.show(sentinel(), {}, { activity: [watched] });
   await button(sidePanel(o), 'Open Report').click();
   expect(await verdict(o)).toBe('billing did not come back.');
   expect(await report(o).textContent()).toContain('sessions-6379 is down');
@@ -342,7 +342,7 @@ test('the recommendation leads to the setting that clients waited for', async ()
     [sentinel(), sentinelDrill, 'downAfterMs'],
     [cluster(), clusterDrill, 'nodeTimeoutMs'],
   ] as const) {
-    await o.show(snapshot, {}, { timeline: [drilled(drill)] });
+    await o.show(snapshot, {}, { activity: [drilled(drill)] });
     await o.send({ kind: 'open', drill: drill.at });
     await button(report(o), 'Change Settings…').click();
     const call = (await calls(o)).at(-1);

@@ -46,7 +46,7 @@ test('a drill is called one, with its phase and Cancel, and the line of the prog
 test('Run Again repeats the drill of a program, and the report makes way for it', async () => {
   const o = await open(NO_CONSOLE);
   const drill = { ...sentinelDrill, programs: [hungProgram], run: { command: 'npm start' } };
-  await o.show(sentinel(), {}, { timeline: [drilled(drill)] });
+  await o.show(sentinel(), {}, { activity: [drilled(drill)] });
   await o.send({ kind: 'open', drill: drill.at });
   await button(report(o), 'Run Again').click();
   expect(await calls(o)).toEqual([{ id: 1, name: 'topology', action: 'drillProgram', drill: drill.at }]);

@@ -10,6 +10,7 @@ import type { Opened, Options } from './browse';
 import { cutOffTexts } from './cut-off';
 import { pages } from './open-page';
 import { header, shape } from './parts';
+import { happened } from './snapshots/activity';
 import { cluster, clusterFailover, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
 import {
   clusterDrill,
@@ -35,7 +36,6 @@ import {
 import { copying, replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { cutOff, notAsked, onMachines, paused, stopped, unreachable } from './snapshots/states';
-import { happened } from './snapshots/timeline';
 import { THEMES } from './themes';
 
 const { open } = pages();
@@ -84,7 +84,7 @@ interface State {
 const showFindings = (o: Opened) => header(o).locator('button[aria-pressed]').click();
 const showNode = (o: Opened) => shape(o).locator('[data-node]').first().click();
 const showEntry = (entry: ActivityEntry) => async (o: Opened) => {
-  await o.send({ kind: 'timeline', changed: [entry], removed: happened.map(({ id }) => id) });
+  await o.send({ kind: 'activity', changed: [entry], removed: happened.map(({ id }) => id) });
   await o.page.locator(`[data-entry=${entry.id}]`).waitFor();
 };
 const showDrill = (drill: DrillReport) => (o: Opened) => o.send({ kind: 'open', drill: drill.at });
@@ -158,8 +158,8 @@ async function show(name: string, options: Options, translations = {}): Promise<
   const { snapshot: make, findings, pollTopology } = STATES[name] as State;
   const snapshot = make();
   const report = { drill: withPrograms, 'cluster-drill': clusterDrill }[name];
-  const timeline = report ? [...drills.slice(0, 2), drilled(report)] : happened;
-  await o.show(snapshot, translations, { history: fiveMinutes(snapshot), timeline });
+  const activity = report ? [...drills.slice(0, 2), drilled(report)] : happened;
+  await o.show(snapshot, translations, { history: fiveMinutes(snapshot), activity });
   await o.send({
     kind: 'findings',
     findings: findings ?? evaluateNow({ ...snapshot, spec: undefined }, NOW),

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, facts, node, sidePanel, throughputChart } from './parts';
+import { failover, happened, many } from './snapshots/activity';
 import { cluster } from './snapshots/cluster';
 import { fullResync, wonByPriority } from './snapshots/explained';
 import { fiveMinutes } from './snapshots/history';
@@ -10,7 +11,6 @@ import { NOW } from './snapshots/nodes';
 import { replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel, sentinelNode, view } from './snapshots/sentinel';
 import { locked, paused, stopped } from './snapshots/states';
-import { failover, happened, many } from './snapshots/timeline';
 
 const { open, shared } = pages();
 const sentences = (o: Opened) => sidePanel(o).locator('.log > .entry > .what').allTextContents();
@@ -23,7 +23,7 @@ const status = (o: Opened) => sidePanel(o).locator('.running');
 
 test('what happened stands newest first, under its day, with its time', async () => {
   const o = await shared();
-  await o.show(sentinel(), {}, { timeline: happened });
+  await o.show(sentinel(), {}, { activity: happened });
   expect(await sentences(o)).toEqual([
     'sessions-6380 became master',
     'sessions verified',
@@ -40,7 +40,7 @@ test('what happened stands newest first, under its day, with its time', async ()
 
 test('a failover unfolds into its steps, with times after its cause; a pin of the chart leads to it', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { history: fiveMinutes(sentinel()), timeline: happened });
+  await o.show(sentinel(), {}, { history: fiveMinutes(sentinel()), activity: happened });
   const unfold = sidePanel(o).locator('.unfold');
   expect(await unfold.getAttribute('aria-expanded')).toBe('false');
   await throughputChart(o).locator('.pin').last().click();
@@ -57,7 +57,7 @@ test('a failover unfolds into its steps, with times after its cause; a pin of th
   // A step more, and an entry less: the unfolded stays unfolded, the focus where it was.
   await unfold.focus();
   const steps6 = [...(failover.steps ?? []), { ...failover.steps?.[0], id: 'f.9', offsetMs: 125_000 }];
-  await o.send({ kind: 'timeline', changed: [{ ...failover, steps: steps6 }], removed: ['b'] });
+  await o.send({ kind: 'activity', changed: [{ ...failover, steps: steps6 }], removed: ['b'] });
   await expect.poll(() => steps.locator('.n').last().textContent()).toBe('+2 min 5 s');
   expect(await sentences(o)).toHaveLength(5);
   expect(await o.page.evaluate(() => document.activeElement?.className)).toContain('unfold');
@@ -68,7 +68,7 @@ test('a failover unfolds into its steps, with times after its cause; a pin of th
 
 test('an entry gives its reasons, and those of its steps, only once it is opened', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: [wonByPriority, fullResync] });
+  await o.show(sentinel(), {}, { activity: [wonByPriority, fullResync] });
   const reasons = o.page.locator('p.below');
   expect(await reasons.count()).toBe(0);
   for (const entry of await sidePanel(o).locator('.unfold').all()) await entry.click();
@@ -82,7 +82,7 @@ test('an entry gives its reasons, and those of its steps, only once it is opened
 
 test('filters show what comes from one side, also what went into a failover', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: happened });
+  await o.show(sentinel(), {}, { activity: happened });
   const filters = sidePanel(o).getByRole('group', { name: 'Activity filter' });
   await button(sidePanel(o), 'Filter').click();
   const shown = async (label: string) => {
@@ -96,7 +96,7 @@ test('filters show what comes from one side, also what went into a failover', as
   expect(await shown('Roles and slots')).toBe(3);
   expect(await shown('My Actions')).toBe(1);
   expect(await shown('All')).toBe(6);
-  await o.show(cluster(), {}, { timeline: [] });
+  await o.show(cluster(), {}, { activity: [] });
   await expect.poll(() => sidePanel(o).textContent()).toContain('No events since monitoring started');
   expect(await button(filters, 'Sentinels').count()).toBe(0);
   await o.close();
@@ -104,7 +104,7 @@ test('filters show what comes from one side, also what went into a failover', as
 
 test('it is copied as text, with its steps; without a clipboard the text is there, selected', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: happened });
+  await o.show(sentinel(), {}, { activity: happened });
   await o.page.evaluate(() => {
     const clipboard = { writeText: async (words: string) => void Object.assign(window, { copied: words }) };
     Object.defineProperty(navigator, 'clipboard', { configurable: true, value: clipboard });
@@ -133,7 +133,7 @@ test('it is copied as text, with its steps; without a clipboard the text is ther
 
 test('a hundred entries are in the document at most', async () => {
   const o = await shared();
-  await o.show(sentinel(), {}, { timeline: many(160) });
+  await o.show(sentinel(), {}, { activity: many(160) });
   expect(await sidePanel(o).locator('.entry').count()).toBe(100);
   await expect.poll(() => sidePanel(o).textContent()).toContain('60 older entries are hidden');
 });
@@ -151,7 +151,7 @@ test('an unchanged activity is not drawn again', { tags: ['long'] }, async () =>
           return entry.what;
         },
       }));
-      return [{ kind: 'timeline', changed }, { kind: 'engine' }].map((data) => {
+      return [{ kind: 'activity', changed }, { kind: 'engine' }].map((data) => {
         count = 0;
         window.dispatchEvent(new MessageEvent('message', { data }));
         return count;
@@ -167,9 +167,9 @@ test('an unchanged activity is not drawn again', { tags: ['long'] }, async () =>
 
 test('a failover that is under way has its stages on top', async () => {
   const o = await shared();
-  await o.show(sentinel(), {}, { timeline: happened });
+  await o.show(sentinel(), {}, { activity: happened });
   expect(await sidePanel(o).locator('[aria-current=step]').count()).toBe(0);
-  await o.show(midFailover(), {}, { timeline: happened });
+  await o.show(midFailover(), {}, { activity: happened });
   await expect
     .poll(() => sidePanel(o).locator('section').first().textContent())
     .toContain('Failover of sessions-6379');
@@ -347,7 +347,7 @@ test('what happened to a node stands beneath its facts', async () => {
   await o.show(
     replication(),
     {},
-    { timeline: [about('a', ['cache/cache-6380']), about('b', ['cache/cache-6381'])] },
+    { activity: [about('a', ['cache/cache-6380']), about('b', ['cache/cache-6381'])] },
   );
   await node(o, 'cache-6380').click();
   expect(await sentences(o)).toHaveLength(1);
@@ -363,7 +363,7 @@ test('an error can be closed, and outlasts neither the next success nor two minu
   const success = { id: 'done', at: 1, kind: 'operation', severity: 'good', what, nodes: [] };
   const ends = [
     () => button(sidePanel(o), 'Close').click(),
-    () => o.send({ kind: 'timeline', changed: [success] }),
+    () => o.send({ kind: 'activity', changed: [success] }),
     () => o.page.clock.runFor(120_000),
   ];
   for (const [i, end] of ends.entries()) {

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import type { PageSnapshot } from '../../src/protocol';
 import { pages } from './open-page';
 import { headerWords, shape, sidePanel } from './parts';
+import { takeover } from './snapshots/activity';
 import { masterAnswer, NOW } from './snapshots/nodes';
 import { withNode } from './snapshots/replication';
 import { sentinel } from './snapshots/sentinel';
 import { stopped } from './snapshots/states';
-import { takeover } from './snapshots/timeline';
 
 const { open } = pages();
 
@@ -19,7 +19,7 @@ const promoted = (): PageSnapshot =>
 test('the headline says who took over, as long as that is recent and true', async () => {
   const o = await open();
   const says = async (snapshot: PageSnapshot, at = takeover.at): Promise<string> => {
-    await o.show(snapshot, {}, { timeline: [{ ...takeover, at }] });
+    await o.show(snapshot, {}, { activity: [{ ...takeover, at }] });
     return (await headerWords(o)).says;
   };
   const pair = { ...promoted(), shape: 'replication', nodes: promoted().nodes.slice(0, 2) } as const;
@@ -34,7 +34,7 @@ test('the headline says who took over, as long as that is recent and true', asyn
 
 test('the steps of a failover are open until the user closes them, and cards keep their places', async () => {
   const o = await open();
-  await o.show(promoted(), {}, { timeline: [takeover] });
+  await o.show(promoted(), {}, { activity: [takeover] });
   expect(await shape(o).locator('.data .name').allTextContents()).toEqual([
     'sessions-6379',
     'sessions-6380',
@@ -43,7 +43,7 @@ test('the steps of a failover are open until the user closes them, and cards kee
   const steps = sidePanel(o).locator('.steps li');
   expect(await steps.count()).toBe(5);
   await sidePanel(o).locator('.unfold').click();
-  await o.send({ kind: 'timeline', changed: [takeover] });
+  await o.send({ kind: 'activity', changed: [takeover] });
   expect(await steps.count()).toBe(0);
   await o.close();
 });

@@ -4,9 +4,9 @@ import { text } from '../../src/core/model/text';
 import type { HistoryData } from '../../src/core/monitor/history/replication-history';
 import { pages } from './open-page';
 import { throughputChart } from './parts';
+import { failover } from './snapshots/activity';
 import { NOW } from './snapshots/nodes';
 import { replication } from './snapshots/replication';
-import { failover } from './snapshots/timeline';
 
 const { open, shared } = pages();
 
@@ -48,7 +48,7 @@ test('a kill, a failover, a migration and a backup have different pins', async (
       topic,
     }),
   );
-  await o.show(replication(), {}, { history: traffic(() => 200), timeline: [failover, ...operations] });
+  await o.show(replication(), {}, { history: traffic(() => 200), activity: [failover, ...operations] });
   const drawn = await throughputChart(o)
     .locator('.pin path')
     .evaluateAll((all) => all.map((path) => path.getAttribute('d')));

@@ -5,12 +5,12 @@ import { diffPageSnapshots } from '../../src/ui/dashboard/page-feed';
 import { growth, HALF_AN_HOUR } from './memory';
 import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, node, shape, sidePanel } from './parts';
+import { many } from './snapshots/activity';
 import { cluster, hundredNodes } from './snapshots/cluster';
 import { fiveMinutes } from './snapshots/history';
 import { masterAnswer, NOW } from './snapshots/nodes';
 import { replication, withNode } from './snapshots/replication';
 import { linkDown, stopped } from './snapshots/states';
-import { many } from './snapshots/timeline';
 import { costs, later, secondsOf } from './update-costs';
 
 const { open } = pages();
@@ -178,7 +178,7 @@ test('an update of a hundred nodes costs little script', {
 }, async () => {
   const { page, show, close } = await open({ reducedMotion: false });
   const first = hundredNodes();
-  await show(first, {}, { history: fiveMinutes(first), timeline: many(200) });
+  await show(first, {}, { history: fiveMinutes(first), activity: many(200) });
   const messages = secondsOf(first, 40);
   const took = await costs(page, messages);
   const [best = 0, median = 0] = [took[2], took[20]];

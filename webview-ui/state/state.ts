@@ -51,7 +51,7 @@ export const LOADING_STATE: PageState = { kind: 'loading', engineProblem: undefi
 export function applyMessage(state: PageState, message: MessageToPage): PageState | undefined {
   switch (message.kind) {
     case 'hydrate': {
-      const { snapshot, engineName, tls = false, now, history, timeline } = message;
+      const { snapshot, engineName, tls = false, now, history, activity } = message;
       return {
         kind: 'shown',
         snapshot: withManualMode({ ...snapshot, spec: undefined }),
@@ -62,7 +62,7 @@ export function applyMessage(state: PageState, message: MessageToPage): PageStat
         // not.
         engineProblem: state.kind === 'loading' ? state.engineProblem : undefined,
         history: NodeHistory.from(history),
-        events: sortEntries(timeline),
+        events: sortEntries(activity),
         // Sent in separate messages after this one, if there are any.
         migration: {},
         findings: [],
@@ -77,7 +77,7 @@ export function applyMessage(state: PageState, message: MessageToPage): PageStat
       state.history.keepOnly(message.update.order);
       return snapshot && { ...state, snapshot, asOf: message.now };
     }
-    case 'timeline':
+    case 'activity':
       return state.kind === 'shown'
         ? { ...state, events: applyActivityChange(state.events, message) }
         : state;

@@ -68,7 +68,7 @@ export class ActivityStorage {
     const stored = parseRecords(JSON.stringify(this.memento.get(KEY_PREFIX + id) ?? [])) ?? [];
     const entries = stored.filter(isActivityEntry);
     if (entries.length < stored.length)
-      this.log.warn(`timeline of ${id}: ${stored.length - entries.length} stored entries are malformed`);
+      this.log.warn(`activity of ${id}: ${stored.length - entries.length} stored entries are malformed`);
     return entries;
   }
 
@@ -104,7 +104,7 @@ export class ActivityStorage {
     try {
       await this.memento.update(KEY_PREFIX + id, entries && JSON.parse(serializeRecords(entries)));
     } catch (error) {
-      this.log.warn(`timeline of ${id} could not be kept: ${errorMessage(error)}`);
+      this.log.warn(`activity of ${id} could not be kept: ${errorMessage(error)}`);
     }
   }
 }

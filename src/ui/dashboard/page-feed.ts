@@ -138,7 +138,7 @@ export class PageFeed {
     if (activity.revision(id) !== this.#activityRevision) {
       const change = activity.changesSince(id, this.#activityRevision);
       this.#activityRevision = activity.revision(id);
-      if (change.changed.length + change.removed.length > 0) yield { kind: 'timeline', ...change };
+      if (change.changed.length + change.removed.length > 0) yield { kind: 'activity', ...change };
     }
     const progress = migrations.progressOf(id);
     const ended = migrations.lastResultOf(id);
@@ -170,7 +170,7 @@ export class PageFeed {
       translations: this.translations(),
       now,
       history: this.#history.readAll(snapshot.id),
-      timeline: entries.filter((entry, i) => entry.drill || i >= entries.length - INITIAL_ENTRY_COUNT),
+      activity: entries.filter((entry, i) => entry.drill || i >= entries.length - INITIAL_ENTRY_COUNT),
     };
   }
 }

@@ -28,7 +28,7 @@ export interface Cost {
 
 /**
  * A process that does what the extension host does for one open dashboard, and nothing else: watches, examines,
- * keeps history and timeline, and makes the page's messages. It measures itself.
+ * keeps history and activity, and makes the page's messages. It measures itself.
  */
 async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promise<Cost> {
   const monitor = createMonitor({
@@ -36,9 +36,9 @@ async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promis
     log: silentLog,
   });
   const history = new ReplicationHistory(monitor.store, monitor.now);
-  const timeline = new ActivityLogs(monitor);
+  const activity = new ActivityLogs(monitor);
   const findings = new Diagnostics(monitor, () => false);
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, history, activity: timeline, findings });
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, history, activity: activity, findings });
   let bytes = 0;
   let engineEvents = 0;
   monitor.onEvent(() => engineEvents++);

@@ -2,6 +2,7 @@ import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
 import type { PageSnapshot } from '../../../src/protocol';
 import type { Opened } from '../open-page';
 import { calls } from '../parts';
+import { takeover } from './activity';
 import { cluster } from './cluster';
 import { connected } from './drill';
 import { crowdedSlot } from './heat';
@@ -11,7 +12,6 @@ import { NOW } from './nodes';
 import { withNode } from './replication';
 import { midFailover, sentinel } from './sentinel';
 import { stopped } from './states';
-import { takeover } from './timeline';
 
 export const LONG_NAME = 'customer-session-cache-staging-eu-west-1';
 
@@ -28,7 +28,7 @@ const showing =
     const snapshot = renamed(make());
     await o.show(snapshot, translations, {
       history: hasTraffic ? fiveMinutes(snapshot) : {},
-      timeline: hasFailedOver ? [renamed(takeover)] : [],
+      activity: hasFailedOver ? [renamed(takeover)] : [],
     });
     await o.send({ kind: 'findings', findings: evaluateNow({ ...snapshot, spec: undefined }, NOW) });
     const asked = (await o.sent()).findLast((m) => m.kind === 'call' && m.call.name === 'slotStats');

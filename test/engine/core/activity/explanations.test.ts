@@ -19,13 +19,13 @@ import { onServers } from '../../../fixtures/variants';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-let timelines: ActivityLogs;
+let activityLogs: ActivityLogs;
 let t: TopologySnapshot;
 beforeEach(() => {
-  timelines = new ActivityLogs(fixture.monitor);
+  activityLogs = new ActivityLogs(fixture.monitor);
 });
 afterEach(async () => {
-  timelines.dispose();
+  activityLogs.dispose();
   await removeTopology(fixture.monitor, t.id, work());
 });
 
@@ -34,7 +34,7 @@ const lineOf = ({ what, details = [] }: Pick<ActivityEntry, 'what' | 'details'>)
 
 /** Every entry and step, each with its details. */
 const lines = (): string[] =>
-  timelines.latest(t.id, 200).flatMap((entry) => [entry, ...(entry.steps ?? [])].map(lineOf));
+  activityLogs.latest(t.id, 200).flatMap((entry) => [entry, ...(entry.steps ?? [])].map(lineOf));
 
 const told = (line: string | RegExp, timeout = 20_000): Promise<void> =>
   expect
@@ -108,7 +108,7 @@ onServers('redis:8.8', (image) => {
         `${again(other)}full resynchronization, 1.0 MB \\| .* did not know the replica’s replication id`,
       ),
     );
-    await timelines.whenIdle();
+    await activityLogs.whenIdle();
     expect(lines().filter((line) => /resynchronization|refused/.test(line))).toHaveLength(5);
   });
 
@@ -178,7 +178,7 @@ onServers('redis:8.8', (image) => {
         'It may try again 10 s after this attempt began: twice failover-timeout.',
     );
     const attempts = (): number[] =>
-      timelines
+      activityLogs
         .latest(t.id, 200)
         .flatMap(({ at, steps = [] }) =>
           steps.flatMap((step) => (/voted for/.test(lineOf(step)) ? at + step.offsetMs : [])),
@@ -235,6 +235,6 @@ onServers('redis:8.8', (image) => {
       `${replica.name} wins the election with 2 of 3 votes, at rank 0 | ${needs} | Rank 0 means that it knew of no replica with a greater offset.`,
     );
     await told(RegExp(`^a majority of the masters agree that ${master.name} is down \\(FAIL\\)`));
-    expect(timelines.latest(t.id, 200).filter(({ takeover }) => takeover)).toHaveLength(1);
+    expect(activityLogs.latest(t.id, 200).filter(({ takeover }) => takeover)).toHaveLength(1);
   });
 });

@@ -20,19 +20,19 @@ import { onServers } from '../../../fixtures/variants';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-let timelines: ActivityLogs;
+let activityLogs: ActivityLogs;
 let history: ReplicationHistory;
 beforeEach(() => {
-  timelines = new ActivityLogs(fixture.monitor);
+  activityLogs = new ActivityLogs(fixture.monitor);
   history = new ReplicationHistory(fixture.monitor.store, fixture.monitor.now);
 });
 afterEach(() => {
-  timelines.dispose();
+  activityLogs.dispose();
   history.dispose();
 });
 
 const words = (entry: ActivityEntry | undefined) => (entry?.steps ?? []).map((s) => render(s.what));
-const failovers = (id: string) => timelines.latest(id, 200).filter((e) => e.kind === 'failover');
+const failovers = (id: string) => activityLogs.latest(id, 200).filter((e) => e.kind === 'failover');
 
 /** That the steps that match come in this order. */
 function expectOrder(steps: readonly string[], patterns: readonly RegExp[]): void {
@@ -133,8 +133,8 @@ test('what the engine and the sentinels tell is there at once', async () => {
   await sentinelsAreHeard(t);
   const late: number[] = [];
   const seen = new Map<string, number>();
-  const end = timelines.onChange(() => {
-    for (const e of timelines.latest(t.id, 10)) {
+  const end = activityLogs.onChange(() => {
+    for (const e of activityLogs.latest(t.id, 10)) {
       const key = `${e.id} ${render(e.what)}`;
       if (seen.has(key)) continue;
       seen.set(key, Date.now());
@@ -145,7 +145,7 @@ test('what the engine and the sentinels tell is there at once', async () => {
   const endEvents = fixture.monitor.onEvent((e) => events.push(e));
   const replica = node(t, (n) => observedRole(n) === 'replica');
   const told = (what: string) => () =>
-    timelines.latest(t.id, 20).filter((e) => render(e.what) === `${replica.name} ${what}`).length;
+    activityLogs.latest(t.id, 20).filter((e) => render(e.what) === `${replica.name} ${what}`).length;
   // The bound is for a machine that is not busy with other tests: the best of a few counts, and none may be lost.
   for (let round = 1; round <= 4; round++) {
     await pauseNodes(fixture.monitor, [replica.id], work());
@@ -155,12 +155,12 @@ test('what the engine and the sentinels tell is there at once', async () => {
   }
   expect(Math.min(...late)).toBeLessThan(300);
   expect(events.length).toBeGreaterThan(1);
-  // A sentinel publishes a word that nobody has words for: from there to the timeline.
+  // A sentinel publishes a word that nobody has words for: from there to the activity.
   const sentinel = node(t, (n) => n.intended === 'sentinel');
   await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '15000');
   await fixture.run(sentinel, 'SENTINEL', 'RESET', t.name);
   await eventually(
-    () => timelines.latest(t.id, 30).some((e) => /resets what it knows about/.test(render(e.what))),
+    () => activityLogs.latest(t.id, 30).some((e) => /resets what it knows about/.test(render(e.what))),
     10_000,
     'reset is told',
   );

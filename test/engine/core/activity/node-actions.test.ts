@@ -11,7 +11,7 @@ const fixture = new Fixture();
 const app = createEngineApplication(fixture.monitor, 'shop', '1.1.0');
 afterAll(() => fixture.dispose());
 
-test('what happened to one topology is not in the timeline of another that was started with it', {
+test('what happened to one topology is not in the activity of another that was started with it', {
   tags: ['core'],
 }, async () => {
   const create = async () => fixture.create(await fixture.spec('replication', 'redis:8.8', { replicas: 1 }));

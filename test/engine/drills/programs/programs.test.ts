@@ -65,15 +65,15 @@ test('after a failover, whoever asks the sentinels is served; a fixed address le
 });
 
 test(
-  'a watch ends with the next failure, and the timeline has what it meant for each program',
+  'a watch ends with the next failure, and the activity has what it meant for each program',
   ALL,
   async () => {
     const t = await create('sentinel', 'valkey/valkey:9.1', quickFailover(2000));
     const program = requireExisting((await startPrograms(t, 'ioredis'))[0]);
     const { monitor } = fixture;
-    const timeline = new ActivityLogs(monitor);
+    const activity = new ActivityLogs(monitor);
     try {
-      const app = { monitor, activity: timeline, log: monitor.log } as Application;
+      const app = { monitor, activity: activity, log: monitor.log } as Application;
       const watching = watchPrograms(app, t, new AbortController().signal);
       // The failure comes well after the watch has begun, which looks back from when it notices one.
       await sleep(3000);
@@ -84,9 +84,9 @@ test(
       expect(impact).toMatchObject({ name: 'ioredis', outcome: 'back' });
       expect(impact?.node).not.toBe(master?.name);
       expectSameTimes(program, impact, report.at);
-      expect(timeline.latest(t.id, 100).flatMap(({ programs }) => programs ?? [])).toEqual([report]);
+      expect(activity.latest(t.id, 100).flatMap(({ programs }) => programs ?? [])).toEqual([report]);
     } finally {
-      timeline.dispose();
+      activity.dispose();
     }
   },
 );

@@ -24,7 +24,7 @@ const nodes = [observed(0, master()), observed(1, replica(0))];
 function setUp(state: 'complete' | 'creating' = 'complete', origin: TopologySnapshot['origin'] = 'created') {
   const store = new Store();
   const listeners = new Set<(event: EngineEvent) => void>();
-  const timelines = new ActivityLogs({
+  const activityLogs = new ActivityLogs({
     store,
     log: silentLog,
     now: Date.now,
@@ -50,32 +50,32 @@ function setUp(state: 'complete' | 'creating' = 'complete', origin: TopologySnap
     };
     for (const listener of listeners) listener({ ...event, ...change });
   };
-  const said = () => timelines.latest('t', 50).map((e) => render(e.what));
-  return { store, timelines, happen, said, listeners };
+  const said = () => activityLogs.latest('t', 50).map((e) => render(e.what));
+  return { store, activityLogs, happen, said, listeners };
 }
 
-test('events, answers and operations of ours go into one timeline, and those who listen are told', () => {
-  const { store, timelines, happen, said } = setUp();
+test('events, answers and operations of ours go into one activity, and those who listen are told', () => {
+  const { store, activityLogs, happen, said } = setUp();
   const told = vi.fn();
-  timelines.onChange(told);
+  activityLogs.onChange(told);
   happen('pause');
   store.setNodes('t', [observed(1, replica(0, 'down'))]);
-  timelines.addEvent('t', { severity: 'info', what: text('done'), nodes: [] });
+  activityLogs.addEvent('t', { severity: 'info', what: text('done'), nodes: [] });
   expect(said()).toEqual(['n0 paused', 'n1: the connection to n0 is down', 'done']);
   expect(told).toHaveBeenCalledTimes(3);
   expect(told).toHaveBeenLastCalledWith('t');
 });
 
 test('an operation is one entry: begun, with what the engine tells meanwhile, and ended', () => {
-  const { timelines, happen } = setUp();
-  const end = timelines.beginOperation('t', {
+  const { activityLogs, happen } = setUp();
+  const end = activityLogs.beginOperation('t', {
     what: text('Pausing'),
     nodes: ['t/n0'],
     stepActions: ['pause'],
   });
   happen('pause');
   end({ severity: 'good', what: text('Paused') });
-  const [entry, ...others] = timelines.latest('t', 50);
+  const [entry, ...others] = activityLogs.latest('t', 50);
   expect(others).toEqual([]);
   expect(entry).toMatchObject({ what: text('Paused'), severity: 'good', kind: 'operation' });
   expect(entry?.steps?.map((s) => render(s.what))).toEqual(['n0 paused']);
@@ -107,7 +107,7 @@ test('network events name no node: it is found by its container', () => {
 });
 
 test('what happens to a container with several servers is told of each, in its own topology', () => {
-  const { store, happen, said, timelines } = setUp();
+  const { store, happen, said, activityLogs } = setUp();
   const inIt = (n: number) => {
     const node = observed(n, master());
     return { ...node, id: `u/n${n}`, container: { ...requireContainer(node), id: 'c0' } };
@@ -116,17 +116,17 @@ test('what happens to a container with several servers is told of each, in its o
   store.setTopologies([topology('replication', nodes), other]);
   happen('pause', { topology: undefined, node: undefined });
   expect(said()).toEqual(['n0 paused']);
-  const [entry] = timelines.latest('u', 50);
+  const [entry] = activityLogs.latest('u', 50);
   expect(entry && render(entry.what)).toBe('2 nodes paused');
   expect(entry?.nodes).toEqual(['u/n5', 'u/n6']);
 });
 
 test('nothing is told while a topology is made, or of one that nobody knows', () => {
-  const { happen, said, timelines } = setUp('creating');
+  const { happen, said, activityLogs } = setUp('creating');
   happen('start');
   happen('start', { topology: 'other', containerId: 'x' });
   expect(said()).toEqual([]);
-  expect(timelines.topologyIds).toEqual([]);
+  expect(activityLogs.topologyIds).toEqual([]);
 });
 
 test('what nodes said while a topology was made is not compared with what they say afterwards', () => {
@@ -151,8 +151,8 @@ test('a container that takes the place of another is its node; one made from a c
 });
 
 test('after the end nothing is heard any more', () => {
-  const { store, timelines, happen, listeners, said } = setUp();
-  timelines.dispose();
+  const { store, activityLogs, happen, listeners, said } = setUp();
+  activityLogs.dispose();
   happen('pause');
   store.setNodes('t', [observed(1, replica(0, 'down'))]);
   expect(listeners.size).toBe(0);
@@ -160,44 +160,44 @@ test('after the end nothing is heard any more', () => {
 });
 
 test('a topology that is gone is forgotten a day after its last entry', () => {
-  const { store, timelines, happen } = setUp();
+  const { store, activityLogs, happen } = setUp();
   happen('pause');
   store.setTopologies([]);
-  expect(timelines.topologyIds).toEqual(['t']);
+  expect(activityLogs.topologyIds).toEqual(['t']);
   vi.setSystemTime(Date.now() + MAX_ENTRY_AGE_MS + 1);
   store.setTopologies([]);
-  expect(timelines.topologyIds).toEqual([]);
+  expect(activityLogs.topologyIds).toEqual([]);
 });
 
-test('a page gets the timeline whole, then what changed, as the protocol has it', () => {
-  const { store, timelines, happen } = setUp();
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: timelines });
+test('a page gets the activity whole, then what changed, as the protocol has it', () => {
+  const { store, activityLogs, happen } = setUp();
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
   const next = () =>
     feed
       .nextMessages({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
       .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
   happen('pause');
   const [hydration, ...rest] = next();
-  expect(hydration?.kind === 'hydrate' && hydration.timeline.map((e) => render(e.what))).toEqual([
+  expect(hydration?.kind === 'hydrate' && hydration.activity.map((e) => render(e.what))).toEqual([
     'n0 paused',
   ]);
   expect(rest).toEqual([]);
   expect(next()).toEqual([]);
   happen('unpause');
   const [change] = next();
-  expect(change?.kind === 'timeline' && change.changed.map((e) => render(e.what))).toEqual(['n0 unpaused']);
+  expect(change?.kind === 'activity' && change.changed.map((e) => render(e.what))).toEqual(['n0 unpaused']);
 });
 
-test('malformed histories and timelines are refused', () => {
-  const good = { kind: 'hydrate', snapshot: { nodes: [] }, translations: {}, history: {}, timeline: [] };
+test('malformed histories and activityLogs are refused', () => {
+  const good = { kind: 'hydrate', snapshot: { nodes: [] }, translations: {}, history: {}, activity: [] };
   expect(parseToPage(good)).toBeDefined();
   for (const bad of [
-    { ...good, timeline: [{}] },
-    { ...good, timeline: 'x' },
+    { ...good, activity: [{}] },
+    { ...good, activity: 'x' },
     { ...good, history: [] },
     { ...good, history: { n: 1 } },
-    { kind: 'timeline', changed: [{}], removed: [] },
-    { kind: 'timeline', changed: [], removed: [1] },
+    { kind: 'activity', changed: [{}], removed: [] },
+    { kind: 'activity', changed: [], removed: [1] },
   ])
     expect(parseToPage(bad), JSON.stringify(bad)).toBeUndefined();
 });
@@ -217,7 +217,7 @@ function memento(stored: Record<string, unknown> = {}) {
 test('storage: written once for many changes, restored when the topology is listed, also after a reload', async () => {
   const first = setUp('complete', 'discovered');
   const kept = memento();
-  const storage = new ActivityStorage(kept as never, first.timelines, first.store, silentLog);
+  const storage = new ActivityStorage(kept as never, first.activityLogs, first.store, silentLog);
   first.happen('pause');
   first.happen('unpause');
   vi.advanceTimersByTime(900);
@@ -229,7 +229,7 @@ test('storage: written once for many changes, restored when the topology is list
   expect(kept.update).toHaveBeenCalledTimes(2);
 
   const second = setUp();
-  new ActivityStorage(kept as never, second.timelines, second.store, silentLog);
+  new ActivityStorage(kept as never, second.activityLogs, second.store, silentLog);
   second.store.setTopologies(second.store.topologies);
   expect(second.said()).toEqual(['n0 paused', 'n0 unpaused', 'n0 paused']);
 });
@@ -237,29 +237,29 @@ test('storage: written once for many changes, restored when the topology is list
 test('the report of a drill outlives a day and a reload, and a page is given it however much came after it', async () => {
   const first = setUp('complete', 'discovered');
   const kept = memento();
-  const storage = new ActivityStorage(kept as never, first.timelines, first.store, silentLog);
+  const storage = new ActivityStorage(kept as never, first.activityLogs, first.store, silentLog);
   first.happen('pause');
   const drill = sentinelDrill;
-  first.timelines.addEvent('t', { severity: 'warning', what: text('drilled'), nodes: [], drill });
+  first.activityLogs.addEvent('t', { severity: 'warning', what: text('drilled'), nodes: [], drill });
   await storage.flush();
   vi.setSystemTime(Date.now() + 7 * MAX_ENTRY_AGE_MS);
 
-  const { store, timelines } = setUp();
-  new ActivityStorage(kept as never, timelines, store, silentLog);
+  const { store, activityLogs } = setUp();
+  new ActivityStorage(kept as never, activityLogs, store, silentLog);
   store.setTopologies(store.topologies);
   for (let i = 0; i < 300; i++)
-    timelines.addEvent('t', { severity: 'info', what: text('number {0}', i), nodes: [] });
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: timelines });
+    activityLogs.addEvent('t', { severity: 'info', what: text('number {0}', i), nodes: [] });
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
   const [hydration] = feed
     .nextMessages({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
     .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
-  const entries = hydration?.kind === 'hydrate' ? hydration.timeline : [];
+  const entries = hydration?.kind === 'hydrate' ? hydration.activity : [];
   expect(entries).toHaveLength(201);
   expect(entries[0]?.drill).toEqual(JSON.parse(JSON.stringify(drill)));
 });
 
 test('storage: what is malformed is left out; topologies gone for a day are dropped, with a drill for a month', () => {
-  const { timelines, store, said } = setUp();
+  const { activityLogs, store, said } = setUp();
   const entry = { id: 'a', at: Date.now(), kind: 'role', severity: 'info', what: text('old'), nodes: [] };
   const kept = memento({
     'timeline:t': [entry, { id: 'b' }, null],
@@ -272,7 +272,7 @@ test('storage: what is malformed is left out; topologies gone for a day are drop
     other: 'stays',
   });
   const log = { ...silentLog, warn: vi.fn() };
-  new ActivityStorage(kept as never, timelines, store, log);
+  new ActivityStorage(kept as never, activityLogs, store, log);
   store.setTopologies(store.topologies);
   expect(said()).toEqual(['old']);
   expect(log.warn).toHaveBeenCalledOnce();

@@ -4,22 +4,22 @@ import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/ac
 import { observed } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
-/** What a timeline says after these events of one node, each a second after the other unless told otherwise. */
+/** What a activity says after these events of one node, each a second after the other unless told otherwise. */
 function after(
   ...events: readonly (string | { action: string; exitCode?: number; at?: number })[]
 ): string[] {
-  const timeline = new ActivityLog();
+  const activity = new ActivityLog();
   const node = observed(0, { kind: 'pending' });
   for (const [i, given] of events.entries()) {
     const event = typeof given === 'string' ? { action: given } : given;
     const note = engineActivityEvent(
       { at: i * 1000, ...event },
       node,
-      timeline.lastContainerEvent(containerSubjectOf(node.id))?.state,
+      activity.lastContainerEvent(containerSubjectOf(node.id))?.state,
     );
-    if (note) timeline.add(note);
+    if (note) activity.add(note);
   }
-  return timeline.latest(20).flatMap(read);
+  return activity.latest(20).flatMap(read);
 }
 
 const die = (exitCode: number) => ({ action: 'die', exitCode });

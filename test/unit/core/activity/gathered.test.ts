@@ -9,24 +9,24 @@ import { sortEntries } from '../../../../webview-ui/state/events';
 
 const id = (n: number) => `t/n${n}`;
 const words = (entry: { what: Text }) => render(entry.what);
-const shown = (timeline: ActivityLog) => timeline.latest(50).map(words);
-const newest = (timeline: ActivityLog): ActivityEntry => {
-  const [entry] = timeline.latest(1);
+const shown = (activity: ActivityLog) => activity.latest(50).map(words);
+const newest = (activity: ActivityLog): ActivityEntry => {
+  const [entry] = activity.latest(1);
   if (!entry) throw new Error('nothing was told');
   return entry;
 };
 
 /** The engine tells of node n at a time, ms. */
 function tell(
-  timeline: ActivityLog,
+  activity: ActivityLog,
   action: string,
   n: number,
   at: number,
   shard: number | undefined = 0,
 ): void {
-  const before = timeline.lastContainerEvent(`container ${id(n)}`)?.state;
+  const before = activity.lastContainerEvent(`container ${id(n)}`)?.state;
   const event = engineActivityEvent({ action, at }, { id: id(n), name: `n${n}`, shard }, before);
-  if (event) timeline.add(event);
+  if (event) activity.add(event);
 }
 
 const operation = (
@@ -66,10 +66,10 @@ const failoverBegins = (at: number, shard: number): ActivityEvent => ({
 
 describe('what happens to several nodes together', () => {
   test('is one entry that unfolds into each, with the time from the first', () => {
-    const timeline = new ActivityLog();
-    for (let n = 0; n < 6; n++) tell(timeline, 'start', n, 1000 + n * 400);
-    const entry = newest(timeline);
-    expect(shown(timeline)).toEqual(['6 nodes started']);
+    const activity = new ActivityLog();
+    for (let n = 0; n < 6; n++) tell(activity, 'start', n, 1000 + n * 400);
+    const entry = newest(activity);
+    expect(shown(activity)).toEqual(['6 nodes started']);
     expect(entry).toMatchObject({ at: 1000, kind: 'engine', severity: 'good' });
     expect(entry.steps?.map((s) => [s.offsetMs, words(s)])).toEqual(
       [0, 1, 2, 3, 4, 5].map((n) => [n * 400, `n${n} started`]),
@@ -78,32 +78,32 @@ describe('what happens to several nodes together', () => {
   });
 
   test('is told as it ended: the signal that stops a server is no entry of its own', () => {
-    const timeline = new ActivityLog();
-    for (let n = 0; n < 3; n++) tell(timeline, 'kill', n, 1000 + n);
-    expect(shown(timeline)).toEqual(['3 nodes were sent a signal']);
-    for (let n = 0; n < 3; n++) tell(timeline, 'die', n, 1100 + n);
-    expect(shown(timeline)).toEqual(['3 nodes exited']);
-    for (let n = 0; n < 3; n++) tell(timeline, 'stop', n, 1200 + n);
-    expect(shown(timeline)).toEqual(['3 nodes stopped']);
-    expect(newest(timeline)).toMatchObject({ severity: 'warning', nodes: [id(0), id(1), id(2)] });
+    const activity = new ActivityLog();
+    for (let n = 0; n < 3; n++) tell(activity, 'kill', n, 1000 + n);
+    expect(shown(activity)).toEqual(['3 nodes were sent a signal']);
+    for (let n = 0; n < 3; n++) tell(activity, 'die', n, 1100 + n);
+    expect(shown(activity)).toEqual(['3 nodes exited']);
+    for (let n = 0; n < 3; n++) tell(activity, 'stop', n, 1200 + n);
+    expect(shown(activity)).toEqual(['3 nodes stopped']);
+    expect(newest(activity)).toMatchObject({ severity: 'warning', nodes: [id(0), id(1), id(2)] });
   });
 
   test('is not together after a pause, and a node that starts twice does not count twice', () => {
-    const timeline = new ActivityLog();
-    tell(timeline, 'start', 0, 1000);
-    tell(timeline, 'start', 1, 4500);
-    expect(shown(timeline)).toEqual(['n0 started', 'n1 started']);
-    tell(timeline, 'die', 1, 5000);
-    tell(timeline, 'start', 1, 5500);
-    expect(shown(timeline)).toEqual(['n0 started', 'n1 started', 'n1 exited (exit code 0)', 'n1 started']);
+    const activity = new ActivityLog();
+    tell(activity, 'start', 0, 1000);
+    tell(activity, 'start', 1, 4500);
+    expect(shown(activity)).toEqual(['n0 started', 'n1 started']);
+    tell(activity, 'die', 1, 5000);
+    tell(activity, 'start', 1, 5500);
+    expect(shown(activity)).toEqual(['n0 started', 'n1 started', 'n1 exited (exit code 0)', 'n1 started']);
   });
 
   test('gives up what led to a failover; the others stay', () => {
-    const timeline = new ActivityLog();
-    for (let n = 0; n < 3; n++) tell(timeline, 'pause', n, 1000, n);
-    const before = newest(timeline).id;
-    timeline.add(failoverBegins(2000, 1));
-    const [rest, failover] = timeline.latest(2);
+    const activity = new ActivityLog();
+    for (let n = 0; n < 3; n++) tell(activity, 'pause', n, 1000, n);
+    const before = newest(activity).id;
+    activity.add(failoverBegins(2000, 1));
+    const [rest, failover] = activity.latest(2);
     expect(rest).toMatchObject({ id: before, what: text('{0} nodes paused', 2) });
     expect(failover?.steps?.map(words)).toEqual(['n1 paused', 'begins']);
   });
@@ -111,57 +111,57 @@ describe('what happens to several nodes together', () => {
 
 describe('an operation', () => {
   test('has what the engine tells of its nodes as steps, also the last word after its end', () => {
-    const timeline = new ActivityLog();
+    const activity = new ActivityLog();
     const begun = operation(1000, ['end'], [0, 1]);
-    timeline.add(begun);
-    expect(shown(timeline)).toEqual(['Stopping']);
-    tell(timeline, 'die', 0, 1100);
-    tell(timeline, 'stop', 0, 1200);
-    timeline.add(ended(90_000, begun));
-    tell(timeline, 'stop', 1, 90_100);
-    expect(shown(timeline)).toEqual(['Stopped']);
-    expect(newest(timeline)).toMatchObject({ at: 1000, kind: 'operation' });
-    expect(newest(timeline).steps?.map((s) => [s.offsetMs, words(s)])).toEqual([
+    activity.add(begun);
+    expect(shown(activity)).toEqual(['Stopping']);
+    tell(activity, 'die', 0, 1100);
+    tell(activity, 'stop', 0, 1200);
+    activity.add(ended(90_000, begun));
+    tell(activity, 'stop', 1, 90_100);
+    expect(shown(activity)).toEqual(['Stopped']);
+    expect(newest(activity)).toMatchObject({ at: 1000, kind: 'operation' });
+    expect(newest(activity).steps?.map((s) => [s.offsetMs, words(s)])).toEqual([
       [100, 'n0 stopped'],
       [89_100, 'n1 stopped'],
     ]);
   });
 
   test('takes neither other nodes, nor other happenings, nor what comes long after', () => {
-    const timeline = new ActivityLog();
+    const activity = new ActivityLog();
     const begun = operation(1000, ['end'], [0]);
-    timeline.add(begun);
-    tell(timeline, 'pause', 0, 1100);
-    tell(timeline, 'stop', 1, 1200);
-    timeline.add(ended(2000, begun));
-    tell(timeline, 'stop', 0, 5100);
-    expect(shown(timeline)).toEqual(['n0 paused', 'n1 stopped', 'Stopped', 'n0 stopped']);
+    activity.add(begun);
+    tell(activity, 'pause', 0, 1100);
+    tell(activity, 'stop', 1, 1200);
+    activity.add(ended(2000, begun));
+    tell(activity, 'stop', 0, 5100);
+    expect(shown(activity)).toEqual(['n0 paused', 'n1 stopped', 'Stopped', 'n0 stopped']);
   });
 
   test('is filed when it ends, however much has happened meanwhile', () => {
-    const timeline = new ActivityLog();
+    const activity = new ActivityLog();
     const begun = operation(1000, ['end'], [0]);
-    timeline.add(begun);
-    for (let n = 0; n < 150; n++) tell(timeline, n % 2 ? 'unpause' : 'pause', 1, 2000 + n * 4000);
-    timeline.add(ended(900_000, begun));
-    expect(newest(timeline)).toMatchObject({ what: text('Stopped'), at: 1000, resultAt: 900_000 });
-    expect(timeline.latest(200).map(words)).not.toContain('Stopping');
-    expect(sortEntries(timeline.latest(200))[0]).toBe(newest(timeline));
+    activity.add(begun);
+    for (let n = 0; n < 150; n++) tell(activity, n % 2 ? 'unpause' : 'pause', 1, 2000 + n * 4000);
+    activity.add(ended(900_000, begun));
+    expect(newest(activity)).toMatchObject({ what: text('Stopped'), at: 1000, resultAt: 900_000 });
+    expect(activity.latest(200).map(words)).not.toContain('Stopping');
+    expect(sortEntries(activity.latest(200))[0]).toBe(newest(activity));
   });
 
   test('keeps what it did when that led to a failover', () => {
-    const timeline = new ActivityLog();
-    timeline.add(operation(1000, ['end'], [0]));
-    tell(timeline, 'die', 0, 1100);
-    timeline.add(failoverBegins(3000, 0));
-    const [kill, failover] = timeline.latest(2);
+    const activity = new ActivityLog();
+    activity.add(operation(1000, ['end'], [0]));
+    tell(activity, 'die', 0, 1100);
+    activity.add(failoverBegins(3000, 0));
+    const [kill, failover] = activity.latest(2);
     expect(kill?.steps?.map(words)).toEqual(['n0 exited (exit code 0)']);
     expect(failover?.steps?.map(words)).toEqual(['n0 exited (exit code 0)', 'begins']);
   });
 });
 
 test('what nodes report after each start is part of it; later, it is told by itself', () => {
-  const timeline = new ActivityLog();
+  const activity = new ActivityLog();
   const reported = (at: number, about: string): ActivityEvent => ({
     at,
     kind: 'role',
@@ -173,11 +173,11 @@ test('what nodes report after each start is part of it; later, it is told by its
     happening: 'settling',
   });
   const start = operation(1000, ['start'], [0]);
-  timeline.add(start);
-  timeline.add(reported(2000, 'follows t/n1'));
-  timeline.add(ended(3000, start));
-  timeline.add(reported(12_000, 'copy t/n1'));
-  timeline.add(reported(30_000, 'history t/n1'));
-  expect(shown(timeline)).toEqual(['Stopped', 'n1 is connected to n0 again']);
-  expect(timeline.latest(2)[0]?.steps).toHaveLength(2);
+  activity.add(start);
+  activity.add(reported(2000, 'follows t/n1'));
+  activity.add(ended(3000, start));
+  activity.add(reported(12_000, 'copy t/n1'));
+  activity.add(reported(30_000, 'history t/n1'));
+  expect(shown(activity)).toEqual(['Stopped', 'n1 is connected to n0 again']);
+  expect(activity.latest(2)[0]?.steps).toHaveLength(2);
 });

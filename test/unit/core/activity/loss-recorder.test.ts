@@ -20,7 +20,7 @@ const nodes = [observed(0, replica(1)), observed(1, master())];
 
 function startProcess() {
   const store = new Store();
-  const timelines = new ActivityLogs({
+  const activityLogs = new ActivityLogs({
     store,
     log: silentLog,
     now: Date.now,
@@ -30,21 +30,21 @@ function startProcess() {
     onViewersChange: () => () => {},
   });
   store.setTopologies([topology('replication', nodes)]);
-  const losses = () => timelines.latest('t', 100).filter(({ loss }) => loss);
+  const losses = () => activityLogs.latest('t', 100).filter(({ loss }) => loss);
   return {
     store,
-    timelines,
+    activityLogs,
     said: () => losses().map(({ loss, what }) => `${loss}: ${render(what)}`),
     dismiss: () =>
-      timelines.dismiss(
+      activityLogs.dismiss(
         't',
         losses().map(({ id }) => id),
       ),
     poll() {
       store.setNodes('t', nodes);
-      return timelines.whenIdle();
+      return activityLogs.whenIdle();
     },
-    stored: () => unpackRecords(packRecords(timelines.sharedEntries('t')) ?? '', isSharedEntry) ?? [],
+    stored: () => unpackRecords(packRecords(activityLogs.sharedEntries('t')) ?? '', isSharedEntry) ?? [],
   };
 }
 
@@ -61,42 +61,42 @@ const discarded = (more: Partial<Extract<DataLoss, { kind: 'discarded' }>>): Dat
 test('processes that know different things of a loss end with one entry that has all of it', async () => {
   const window = startProcess();
   const command = startProcess();
-  await window.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 } }));
-  await command.timelines.addLoss('t', discarded({ bytes: 2000, backup: 'kept', at: NOW - 500 }));
+  await window.activityLogs.addLoss('t', discarded({ writes: { least: 40, most: 40 } }));
+  await command.activityLogs.addLoss('t', discarded({ bytes: 2000, backup: 'kept', at: NOW - 500 }));
   expect(command.said()).toEqual([
     'new: n0 discarded writes that it had acknowledged; the backup "kept" has its data',
   ]);
-  command.timelines.merge('t', window.stored());
+  command.activityLogs.merge('t', window.stored());
   await command.poll();
-  window.timelines.merge('t', command.stored());
+  window.activityLogs.merge('t', command.stored());
   const whole = ['new: n0 discarded 40 writes that it had acknowledged; the backup "kept" has its data'];
   expect([window.said(), command.said()]).toEqual([whole, whole]);
 });
 
 test('a dismissed loss stays dismissed when a process finds it again days later, and knows more', async () => {
   const first = startProcess();
-  await first.timelines.addLoss('t', discarded({ bytes: 2000 }));
+  await first.activityLogs.addLoss('t', discarded({ bytes: 2000 }));
   first.dismiss();
   vi.advanceTimersByTime(3 * MAX_ENTRY_AGE_MS);
-  first.timelines.addEvent('t', { severity: 'info', what: text('later'), nodes: [] });
+  first.activityLogs.addEvent('t', { severity: 'info', what: text('later'), nodes: [] });
   const second = startProcess();
-  await second.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 }, listedAfter: 100 }));
-  second.timelines.merge('t', first.stored());
+  await second.activityLogs.addLoss('t', discarded({ writes: { least: 40, most: 40 }, listedAfter: 100 }));
+  second.activityLogs.merge('t', first.stored());
   await second.poll();
   expect(second.said()).toEqual(['seen: n0 discarded 40 writes that it had acknowledged']);
 });
 
 test('the proof that a master had no writes overrules every doubt', async () => {
-  const { timelines, said } = startProcess();
-  await timelines.addLoss('t', discarded({ writes: { least: 0 }, bytes: 98 }));
-  await timelines.addLoss('t', discarded({ writes: { least: 0, most: 0 } }));
-  await timelines.addLoss('t', discarded({ writes: { least: 0, most: 3 } }));
+  const { activityLogs, said } = startProcess();
+  await activityLogs.addLoss('t', discarded({ writes: { least: 0 }, bytes: 98 }));
+  await activityLogs.addLoss('t', discarded({ writes: { least: 0, most: 0 } }));
+  await activityLogs.addLoss('t', discarded({ writes: { least: 0, most: 3 } }));
   expect(said()).toEqual(['seen: n0 had no write that n1 lacks, so nothing was lost']);
-  expect(await timelines.findLosses('t')).toEqual([]);
+  expect(await activityLogs.findLosses('t')).toEqual([]);
 });
 
 test('a loss that release 2.0 has entered is not entered again', async () => {
-  const { timelines, said } = startProcess();
+  const { activityLogs, said } = startProcess();
   const entry = {
     id: 'x',
     at: NOW + 900,
@@ -106,16 +106,16 @@ test('a loss that release 2.0 has entered is not entered again', async () => {
     nodes: ['t/n0'],
     loss: 'seen',
   } as const;
-  timelines.merge('t', [{ entry, revision: 1, observed: [], unique: false }]);
-  await timelines.addLoss('t', discarded({ bytes: 2000 }));
+  activityLogs.merge('t', [{ entry, revision: 1, observed: [], unique: false }]);
+  await activityLogs.addLoss('t', discarded({ bytes: 2000 }));
   expect(said()).toEqual(['seen: old']);
 });
 
 async function lossInDrill(loss: DataLoss, lost: number | 'canceled'): Promise<string[]> {
-  const { store, timelines, said, poll } = startProcess();
+  const { store, activityLogs, said, poll } = startProcess();
   store.setDrills([], [{ node: 't/n0' } as InterruptedDrill]);
   await poll();
-  await timelines.addLoss('t', loss);
+  await activityLogs.addLoss('t', loss);
   store.setDrills([], []);
   await poll();
   expect(said(), 'before the report').toEqual([]);
@@ -126,7 +126,7 @@ async function lossInDrill(loss: DataLoss, lost: number | 'canceled'): Promise<s
   }));
   const drill = { ...sentinelDrill, at: NOW - 9000, felt };
   if (lost !== 'canceled')
-    timelines.addEvent('t', { severity: 'good', what: text('drill'), nodes: [], drill });
+    activityLogs.addEvent('t', { severity: 'good', what: text('drill'), nodes: [], drill });
   vi.advanceTimersByTime(30_000);
   await poll();
   return said();

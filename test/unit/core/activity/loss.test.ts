@@ -6,10 +6,10 @@ import { text } from '../../../../src/core/model/text';
 import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
 import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
 
-const stored = (timeline: ActivityLog) =>
-  unpackRecords(packRecords(timeline.sharedEntries()) ?? '', isSharedEntry) ?? [];
+const stored = (activity: ActivityLog) =>
+  unpackRecords(packRecords(activity.sharedEntries()) ?? '', isSharedEntry) ?? [];
 
-const marks = (timeline: ActivityLog) => timeline.latest(10).map(({ loss }) => loss);
+const marks = (activity: ActivityLog) => activity.latest(10).map(({ loss }) => loss);
 
 test('a loss that one window has seen waits in the next, and stays dismissed in all', () => {
   const first = new ActivityLog('.a');
@@ -32,9 +32,9 @@ test('a loss that one window has seen waits in the next, and stays dismissed in 
 });
 
 test('a failover counts as requested only if nobody had suspected the master', () => {
-  const timeline = new ActivityLog();
+  const activity = new ActivityLog();
   const add = (at: number, part: FailoverPart): void =>
-    timeline.add({
+    activity.add({
       at,
       kind: 'sentinel',
       severity: 'info',
@@ -44,10 +44,10 @@ test('a failover counts as requested only if nobody had suspected the master', (
       state: '',
       part,
     });
-  expect(timeline.wasFailoverRequested('t/n0')).toBe(false);
+  expect(activity.wasFailoverRequested('t/n0')).toBe(false);
   add(1000, { role: 'begin', shard: 0, old: 't/n0' });
-  expect(timeline.wasFailoverRequested('t/n0')).toBe(true);
+  expect(activity.wasFailoverRequested('t/n0')).toBe(true);
   add(100_000, { role: 'suspicion', shard: 0, node: 't/n0' });
   add(101_000, { role: 'begin', shard: 0, old: 't/n0' });
-  expect(timeline.wasFailoverRequested('t/n0')).toBe(false);
+  expect(activity.wasFailoverRequested('t/n0')).toBe(false);
 });

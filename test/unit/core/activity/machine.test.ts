@@ -11,10 +11,10 @@ const NODES = [0, 1, 2];
 const silent = (cause: string): NodeAnswer => ({ kind: 'unreachable', since: 1, cause, reason: 'timeout' });
 const healthy = [master(100, [[1, 100]]), replica(0), replica(0)];
 
-/** A topology whose master and first replica are on machine b. Gives what its timeline says after each look. */
+/** A topology whose master and first replica are on machine b. Gives what its activity says after each look. */
 function watch() {
   const detector = new ChangeDetector();
-  const timeline = new ActivityLog();
+  const activity = new ActivityLog();
   return (at: number, answers: readonly NodeAnswer[], away = '') => {
     const nodes = NODES.map((n) => {
       const machine = MACHINES[n] ?? '';
@@ -24,8 +24,8 @@ function watch() {
     });
     const snapshot = topology('replication', nodes);
     for (const event of nodes.flatMap((node) => detector.onAnswer(snapshot, node, at, () => false)))
-      timeline.add(event);
-    return timeline.latest(50).flatMap(read);
+      activity.add(event);
+    return activity.latest(50).flatMap(read);
   };
 }
 

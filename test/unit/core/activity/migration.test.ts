@@ -37,9 +37,9 @@ const migration = (at: number, first: number): ActivityEvent[] => [
 ];
 
 function entriesOf(...events: ActivityEvent[]) {
-  const timeline = new ActivityLog();
-  for (const one of events) timeline.add(one);
-  return timeline.latest(10);
+  const activity = new ActivityLog();
+  for (const one of events) activity.add(one);
+  return activity.latest(10);
 }
 
 test('each migration is one entry with its own slots, also right after a failover or another migration', () => {

@@ -6,14 +6,14 @@ import type { Shape } from '../../../../src/core/model/spec';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
-/** Shows a timeline one round of answers after the other, a second apart; gives what it says then. */
+/** Shows a activity one round of answers after the other, a second apart; gives what it says then. */
 function watch(shape: Shape = 'replication', shards: readonly number[] = []) {
   const sightings = new ChangeDetector();
-  const timeline = new ActivityLog();
+  const activity = new ActivityLog();
   const nodes = new Map<number, NodeSnapshot>();
   let now = 0;
   return {
-    timeline,
+    activity,
     round(answers: Readonly<Record<number, NodeAnswer>>, passed = 1000) {
       now += passed;
       for (const [number, answer] of Object.entries(answers)) {
@@ -23,9 +23,9 @@ function watch(shape: Shape = 'replication', shards: readonly number[] = []) {
         const node = observed(n, timed, { shard: shards[n] ?? 0, container: { state } });
         nodes.set(n, node);
         const snapshot = topology(shape, [...nodes.values()]);
-        for (const event of sightings.onAnswer(snapshot, node, now, () => false)) timeline.add(event);
+        for (const event of sightings.onAnswer(snapshot, node, now, () => false)) activity.add(event);
       }
-      return timeline.latest(50).flatMap(read);
+      return activity.latest(50).flatMap(read);
     },
   };
 }
@@ -174,7 +174,7 @@ test('a lost link that came back is no cause of a later failover', () => {
   w.round({ 1: replica(0, 'down') });
   w.round({ 1: replica(0) });
   w.round({ 1: master(), 0: replica(1) }, 5000);
-  const [lost, , failover] = w.timeline.latest(50);
+  const [lost, , failover] = w.activity.latest(50);
   expect([lost?.at, failover?.at, failover?.kind, failover?.takeover]).toEqual([
     2000,
     8000,
@@ -247,7 +247,7 @@ test('cluster: what a node that is cut off says of its peers is one entry, and s
   w.round({ 0: suspecting('a', 'bc'), 1: suspecting('b', 'a') });
   w.round({ 0: suspecting('a', 'bcd') }, 6000);
   w.round({ 0: suspecting('a', '') });
-  expect(w.timeline.latest(50).map((entry) => [read(entry)[0], entry.steps?.length])).toEqual([
+  expect(w.activity.latest(50).map((entry) => [read(entry)[0], entry.steps?.length])).toEqual([
     ['cluster: n0: 3 nodes are not responding (PFAIL)', 3],
     ['cluster: n1: n0 is not responding (PFAIL)', undefined],
     ['cluster: n0: 3 nodes are back in the cluster', 3],

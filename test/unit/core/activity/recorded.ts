@@ -56,7 +56,7 @@ export function snapshotOf({ nodes, messages }: Recording): TopologySnapshot {
 /** Replays a recording's events and messages in chronological order. */
 export function play(recording: Recording, until = Number.POSITIVE_INFINITY): ActivityLog {
   const snapshot = snapshotOf(recording);
-  const timeline = new ActivityLog();
+  const activity = new ActivityLog();
   const node = (name: string) => {
     const found = snapshot.nodes.find((n) => n.name === name);
     if (!found) throw new Error(`no node ${name}`);
@@ -68,7 +68,7 @@ export function play(recording: Recording, until = Number.POSITIVE_INFINITY): Ac
       engineActivityEvent(
         event,
         node(event.node),
-        timeline.lastContainerEvent(containerSubjectOf(`t/${event.node}`))?.state,
+        activity.lastContainerEvent(containerSubjectOf(`t/${event.node}`))?.state,
       ),
   }));
   const messages = recording.messages.map(([by, at, channel, payload]) => ({
@@ -77,9 +77,9 @@ export function play(recording: Recording, until = Number.POSITIVE_INFINITY): Ac
   }));
   for (const { at, note } of [...events, ...messages].sort((a, b) => a.at - b.at)) {
     const made = at <= until ? note() : undefined;
-    if (made) timeline.add(made);
+    if (made) activity.add(made);
   }
-  return timeline;
+  return activity;
 }
 
 /** An entry as a user reads it when expanded. */

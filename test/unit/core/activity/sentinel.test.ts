@@ -129,10 +129,10 @@ describe('single messages', () => {
   const snapshot = snapshotOf(first);
   const [s1, s2, s3] = snapshot.nodes.filter((n) => n.intended === 'sentinel');
   const m = snapshot.nodes[0] ?? observed(0, { kind: 'pending' });
-  const say = (timeline: ActivityLog, channel: string, payload: string, at = 1000, by = s1) => {
+  const say = (activity: ActivityLog, channel: string, payload: string, at = 1000, by = s1) => {
     const event = by && sentinelActivityEvent(snapshot, by, channel, payload, at);
-    if (event) timeline.add(event);
-    return timeline.latest(10).map((e) => read(e).join(' | '));
+    if (event) activity.add(event);
+    return activity.latest(10).map((e) => read(e).join(' | '));
   };
   const about = `master sessions ${m.container?.ip} ${m.port}`;
 
@@ -170,42 +170,42 @@ describe('single messages', () => {
   });
 
   test('of the same by several are told once; what ended in between is told anew', () => {
-    const timeline = new ActivityLog();
-    say(timeline, '+sdown', about, 1000);
-    say(timeline, '+sdown', about, 1100, s2);
-    expect(say(timeline, '+sdown', about, 1200)).toEqual([
+    const activity = new ActivityLog();
+    say(activity, '+sdown', about, 1000);
+    say(activity, '+sdown', about, 1100, s2);
+    expect(say(activity, '+sdown', about, 1200)).toEqual([
       `sentinel: sentinel-1, sentinel-2: ${m.name} is down (SDOWN: no reply for 1 s)`,
     ]);
-    say(timeline, '-sdown', about, 2000);
-    expect(say(timeline, '+sdown', about, 3000).length).toBe(3);
+    say(activity, '-sdown', about, 2000);
+    expect(say(activity, '+sdown', about, 3000).length).toBe(3);
   });
 
   test('of all sentinels do not list them', () => {
-    const timeline = new ActivityLog();
-    say(timeline, '+sdown', about, 1000, s2);
-    say(timeline, '+sdown', about, 1100, s1);
-    expect(say(timeline, '+sdown', about, 1200, s3)).toEqual([
+    const activity = new ActivityLog();
+    say(activity, '+sdown', about, 1000, s2);
+    say(activity, '+sdown', about, 1100, s1);
+    expect(say(activity, '+sdown', about, 1200, s3)).toEqual([
       `sentinel: All sentinels: ${m.name} is down (SDOWN: no reply for 1 s)`,
     ]);
   });
 
   test('a failover that is given up says why', () => {
-    const timeline = new ActivityLog();
-    say(timeline, '+sdown', about, 1000);
-    say(timeline, '+try-failover', about, 1100);
-    const [entry] = say(timeline, '-failover-abort-no-good-slave', about, 1200);
+    const activity = new ActivityLog();
+    say(activity, '+sdown', about, 1000);
+    say(activity, '+try-failover', about, 1100);
+    const [entry] = say(activity, '-failover-abort-no-good-slave', about, 1200);
     expect(entry).toContain(`Failover of ${m.name} aborted`);
     expect(entry).toContain('no replica is suitable');
-    expect(timeline.latest(1)[0]?.severity).toBe('error');
+    expect(activity.latest(1)[0]?.severity).toBe('error');
   });
 
   test('hello, epochs and what roles were reported are not told; tilt is', () => {
-    const timeline = new ActivityLog();
-    say(timeline, '__sentinel__:hello', 'x');
-    say(timeline, '+new-epoch', '7');
-    say(timeline, '-role-change', `${about} new reported role is slave`);
-    say(timeline, '+slave', `slave a ${m.container?.ip} ${m.port} @ sessions 10.0.0.9 1`);
-    expect(say(timeline, '+tilt', '#tilt mode entered')).toEqual([
+    const activity = new ActivityLog();
+    say(activity, '__sentinel__:hello', 'x');
+    say(activity, '+new-epoch', '7');
+    say(activity, '-role-change', `${about} new reported role is slave`);
+    say(activity, '+slave', `slave a ${m.container?.ip} ${m.port} @ sessions 10.0.0.9 1`);
+    expect(say(activity, '+tilt', '#tilt mode entered')).toEqual([
       'sentinel: sentinel-1: is in TILT mode (monitors, but takes no action) because its clock jumped or it ran too slowly',
     ]);
   });

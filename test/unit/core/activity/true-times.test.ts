@@ -41,18 +41,18 @@ function engine(at: number, action: string, name: string): ActivityEvent {
   return told;
 }
 
-function timelineOf(...events: ActivityEvent[]): ActivityLog {
-  const timeline = new ActivityLog(`.${events.length}`);
-  for (const one of events) timeline.add(one);
-  return timeline;
+function activityOf(...events: ActivityEvent[]): ActivityLog {
+  const activity = new ActivityLog(`.${events.length}`);
+  for (const one of events) activity.add(one);
+  return activity;
 }
 
-const said = (timeline: ActivityLog): string[] => timeline.latest(50).map(({ what }) => render(what));
+const said = (activity: ActivityLog): string[] => activity.latest(50).map(({ what }) => render(what));
 
 const healthy = topology('replication', [observed(0, master(100, [[1, 100]])), observed(1, replica(0))]);
 
 test('a link that breaks after a planned failover is closed in sight, and does not time the next outage', () => {
-  const timeline = timelineOf(
+  const activity = activityOf(
     begin(1000, true),
     promotion(1100, 't/n1', 't/n0'),
     event(1200, 'follows t/n0', 'new', part('follows', 't/n0')),
@@ -61,7 +61,7 @@ test('a link that breaks after a planned failover is closed in sight, and does n
     engine(85_000, 'die', 'n1'),
     promotion(92_000, 't/n0', 't/n1'),
   );
-  expect(said(timeline).slice(1)).toEqual([
+  expect(said(activity).slice(1)).toEqual([
     'follows t/n0 lost',
     'follows t/n0 again',
     'n1 → n0: a new master after 7.0 s',
@@ -70,20 +70,20 @@ test('a link that breaks after a planned failover is closed in sight, and does n
 
 test('an outage is timed from the kill, also when the command line’s entry has replaced ours', () => {
   const died = engine(1000, 'die', 'n0');
-  const window = timelineOf(died);
+  const window = activityOf(died);
   const killed = event(900, 'operation', 'told', {
     kind: 'operation',
     stepActions: ['end'],
     nodes: ['t/n0'],
   });
-  window.merge(timelineOf(killed, died).sharedEntries());
+  window.merge(activityOf(killed, died).sharedEntries());
   window.add(event(5900, 'seen n0', 'down', part('suspicion', 't/n0')));
   window.add(promotion(6400, 't/n1', 't/n0'));
   expect(said(window)).toEqual(['operation told', 'n0 → n1: a new master after 5.4 s']);
 });
 
 test('an election that came to nothing is over when its master fails again', () => {
-  const timeline = timelineOf(
+  const activity = activityOf(
     engine(1000, 'pause', 'n0'),
     begin(4000, false),
     engine(5000, 'unpause', 'n0'),
@@ -91,7 +91,7 @@ test('an election that came to nothing is over when its master fails again', () 
     begin(23_000, false),
     promotion(24_000, 't/n1', 't/n0'),
   );
-  expect(said(timeline)).toEqual(['Failover of n0 aborted', 'n0 → n1: a new master after 4.0 s']);
+  expect(said(activity)).toEqual(['Failover of n0 aborted', 'n0 → n1: a new master after 4.0 s']);
 });
 
 test('a promotion that the command line polls only after a pause is still of its failover', () => {
@@ -100,34 +100,34 @@ test('a promotion that the command line polls only after a pause is still of its
     part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0', afterPause: true },
   });
   const result = event(12_000, 'result', 'told', { kind: 'operation', part: { role: 'result', shard: 0 } });
-  const window = timelineOf(promotion(1100, 't/n1', 't/n0'));
-  window.merge(timelineOf(begin(1000, true), result, late).sharedEntries());
+  const window = activityOf(promotion(1100, 't/n1', 't/n0'));
+  window.merge(activityOf(begin(1000, true), result, late).sharedEntries());
   expect(said(window)).toEqual(['result told']);
 });
 
 test('what nodes report about the next failure is no step of an earlier start', () => {
-  const timeline = timelineOf(
+  const activity = activityOf(
     event(1000, 'operation', 'told', { kind: 'operation', stepActions: ['start'] }),
     engine(2000, 'pause', 'n0'),
     event(4000, 'cluster', 'fail', { happening: 'settling' }),
   );
-  expect(said(timeline)).toEqual(['operation told', 'n0 paused', 'cluster fail']);
+  expect(said(activity)).toEqual(['operation told', 'n0 paused', 'cluster fail']);
 });
 
 test('what happens again is not merged with its first time', () => {
   const cluster = (at: number, state: string) =>
     event(at, 'cluster', state, { part: { role: 'step', shard: 0 } });
   const states = ['fail', 'ok', 'fail', 'ok'];
-  const timeline = timelineOf(begin(0, false), ...states.map((state, i) => cluster(1000 + i * 500, state)));
-  expect(timeline.latest(1).flatMap(read).slice(2)).toEqual(
+  const activity = activityOf(begin(0, false), ...states.map((state, i) => cluster(1000 + i * 500, state)));
+  expect(activity.latest(1).flatMap(read).slice(2)).toEqual(
     states.map((state, i) => `+${1000 + i * 500} cluster ${state}`),
   );
 });
 
 test('once the topology is healthy, what a process that has exited left open is closed, and only once', () => {
-  const window = timelineOf(begin(500, false));
+  const window = activityOf(begin(500, false));
   window.merge(
-    timelineOf(
+    activityOf(
       event(1000, 'follows t/n1', 'lost'),
       event(2000, 'seen n0', 'down'),
       event(3000, 'seen n1', 'down'),
@@ -190,8 +190,8 @@ test('reports are merged only if they say the same', () => {
     });
   const follows = (at: number, node: string) =>
     event(at, 'follows t/n4', 'new', { what: text('n4 follows {0}', node) });
-  expect(said(timelineOf(monitors(1, 's1', 'n0'), monitors(2, 's2', 'n1'), monitors(3, 's3', 'n1')))).toEqual(
+  expect(said(activityOf(monitors(1, 's1', 'n0'), monitors(2, 's2', 'n1'), monitors(3, 's3', 'n1')))).toEqual(
     ['s1: monitors n0', 's2, s3: monitors n1'],
   );
-  expect(said(timelineOf(follows(1, 'n0'), follows(3000, 'n1')))).toEqual(['n4 follows n0', 'n4 follows n1']);
+  expect(said(activityOf(follows(1, 'n0'), follows(3000, 'n1')))).toEqual(['n4 follows n0', 'n4 follows n1']);
 });

@@ -176,7 +176,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
     );
   },
   'findings, as pages, assistants and the API get them': (said) => JSON.stringify(findings(said).found),
-  'the timeline': (said) => JSON.stringify(sentinelActivityEvent(topology, node, '+unheard-of', said, 0)),
+  'the activity': (said) => JSON.stringify(sentinelActivityEvent(topology, node, '+unheard-of', said, 0)),
   'the log': (said) => {
     const write = vi.fn();
     const log: Log = maskedLog({ trace: write, debug: write, info: write, warn: write, error: write });

@@ -29,9 +29,9 @@ const operation = (what: string, change: Partial<ActivityEvent> = {}): ActivityE
   ...change,
 });
 
-/** The timelines of two windows. */
+/** The activityLogs of two windows. */
 const two = (): [ActivityLog, ActivityLog] => [new ActivityLog('.x'), new ActivityLog('.y')];
-const said = (timeline: ActivityLog) => timeline.latest(50).map((entry) => render(entry.what));
+const said = (activity: ActivityLog) => activity.latest(50).map((entry) => render(entry.what));
 
 test('what both windows have observed is there once, as each has it', () => {
   const [one, other] = two();
@@ -121,10 +121,10 @@ test('two operations are two entries, even if they say the same; so are entries 
 });
 
 test('an entry survives storage; anything else is refused', () => {
-  const timeline = new ActivityLog();
-  timeline.add(stopped('a'));
-  const [good] = JSON.parse(JSON.stringify(timeline.sharedEntries()));
-  expect(good).toEqual(timeline.sharedEntries()[0]);
+  const activity = new ActivityLog();
+  activity.add(stopped('a'));
+  const [good] = JSON.parse(JSON.stringify(activity.sharedEntries()));
+  expect(good).toEqual(activity.sharedEntries()[0]);
   expect(isSharedEntry(good)).toBe(true);
   for (const bad of [
     null,

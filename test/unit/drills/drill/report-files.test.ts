@@ -36,9 +36,9 @@ test('who closes the dialog has saved nothing; a report that is gone is refused'
 });
 
 test('a report on programs has what happened to each, and what helps', async () => {
-  const timeline = { latest: () => [watched] };
+  const activity = { latest: () => [watched] };
   await copyDrillReport(
-    { ...context, activity: timeline } as unknown as CommandContext,
+    { ...context, activity: activity } as unknown as CommandContext,
     't',
     watched.programs?.at ?? 0,
   );

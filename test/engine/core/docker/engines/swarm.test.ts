@@ -204,9 +204,9 @@ test('the replica of a removed master follows a master on another machine', asyn
 
 test('a machine that falls silent is one event within seconds; what is removed meanwhile is gone when it is back', async () => {
   const { id } = await fixture.create(await fixture.spec('replication', IMAGE));
-  const timelines = new ActivityLogs(fixture.monitor);
+  const activityLogs = new ActivityLogs(fixture.monitor);
   const events = () =>
-    timelines.latest(id, 20).flatMap(({ kind, what }) => (kind === 'engine' ? render(what) : []));
+    activityLogs.latest(id, 20).flatMap(({ kind, what }) => (kind === 'engine' ? render(what) : []));
   await fixture.see(id, 'all nodes respond', 10_000, ({ nodes }) =>
     nodes.every(({ answer }) => answer.kind === 'data'),
   );
@@ -230,7 +230,7 @@ test('a machine that falls silent is one event within seconds; what is removed m
   expect(machinesOf(fixture.get(id).nodes)).toEqual(['machine-2']);
   await machine?.plugIn();
   await expect.poll(() => fixture.leftovers(id), { timeout: 60_000 }).toEqual([]);
-  timelines.dispose();
+  activityLogs.dispose();
 }, 240_000);
 
 test('a cluster serves all slots while a machine is switched off, which then takes part again', async () => {

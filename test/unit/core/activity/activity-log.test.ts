@@ -24,51 +24,51 @@ const note = (n: number, change: Partial<ActivityEvent> = {}): ActivityEvent => 
   state: 's',
   ...change,
 });
-const said = (timeline: ActivityLog, most = 10) => timeline.latest(most).map((e) => render(e.what));
+const said = (activity: ActivityLog, most = 10) => activity.latest(most).map((e) => render(e.what));
 
 describe('what is kept', () => {
   test('never more than its limit; who follows it is told what went', () => {
-    const timeline = new ActivityLog();
-    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) timeline.add(note(n));
-    const [oldest] = timeline.latest(MAX_ACTIVITY_ENTRIES);
-    const { revision } = timeline;
-    timeline.add(note(MAX_ACTIVITY_ENTRIES));
-    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
-    const change = timeline.changesSince(revision);
+    const activity = new ActivityLog();
+    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) activity.add(note(n));
+    const [oldest] = activity.latest(MAX_ACTIVITY_ENTRIES);
+    const { revision } = activity;
+    activity.add(note(MAX_ACTIVITY_ENTRIES));
+    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
+    const change = activity.changesSince(revision);
     expect(change.removed).toEqual([oldest?.id]);
     expect(change.changed.map((e) => render(e.what))).toEqual([`number ${MAX_ACTIVITY_ENTRIES}`]);
   });
 
   test('not longer than a day', () => {
-    const timeline = new ActivityLog();
-    timeline.add(note(1));
-    timeline.add(note(2));
-    timeline.add(note(3, { at: MAX_ENTRY_AGE_MS + 1500 }));
-    expect(said(timeline)).toEqual(['number 2', 'number 3']);
+    const activity = new ActivityLog();
+    activity.add(note(1));
+    activity.add(note(2));
+    activity.add(note(3, { at: MAX_ENTRY_AGE_MS + 1500 }));
+    expect(said(activity)).toEqual(['number 2', 'number 3']);
   });
 
   test('drills for as long as there are not too many of them, whatever comes after them', () => {
-    const timeline = new ActivityLog();
+    const activity = new ActivityLog();
     const drilled = (n: number) => note(n, { drill: { at: n } as DrillReport });
-    for (let n = 0; n <= MAX_DRILLS; n++) timeline.add(drilled(n));
-    timeline.add(note(MAX_DRILLS + 1));
-    timeline.add(note(0, { at: MAX_ENTRY_AGE_MS * 7 }));
-    const kept = timeline.latest(MAX_ACTIVITY_ENTRIES);
+    for (let n = 0; n <= MAX_DRILLS; n++) activity.add(drilled(n));
+    activity.add(note(MAX_DRILLS + 1));
+    activity.add(note(0, { at: MAX_ENTRY_AGE_MS * 7 }));
+    const kept = activity.latest(MAX_ACTIVITY_ENTRIES);
     expect(kept.map((entry) => entry.drill?.at)).toEqual([
       ...Array.from({ length: MAX_DRILLS }, (_, i) => i + 1),
       undefined,
     ]);
-    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) timeline.add(note(n, { at: MAX_ENTRY_AGE_MS * 7 + n }));
-    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
-    expect(timeline.latest(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
+    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) activity.add(note(n, { at: MAX_ENTRY_AGE_MS * 7 + n }));
+    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
+    expect(activity.latest(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
   });
 
   test('no more steps in one failover than any failover has', { tags: ['long'] }, () => {
-    const timeline = new ActivityLog();
+    const activity = new ActivityLog();
     const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
-    for (let n = 0; n < 5000; n++) timeline.add(note(n, { at: n, part }));
-    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(1);
-    expect(timeline.latest(1)[0]?.steps?.length).toBeLessThanOrEqual(150);
+    for (let n = 0; n < 5000; n++) activity.add(note(n, { at: n, part }));
+    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(1);
+    expect(activity.latest(1)[0]?.steps?.length).toBeLessThanOrEqual(150);
   });
 });
 
@@ -77,51 +77,51 @@ describe('putting together', () => {
   const begin = (n: number, old = 't/n0') => note(n, { part: { role: 'begin', shard: 0, old } });
 
   test('a cause goes into its failover; the cause of another shard or node does not', () => {
-    const timeline = new ActivityLog();
-    timeline.add(cause(1));
-    timeline.add(cause(2, 't/n5'));
-    timeline.add(note(3, { part: { role: 'cause', shard: 1, node: 't/n0' } }));
-    const { revision } = timeline;
-    const [absorbed] = timeline.latest(10);
-    timeline.add(begin(4));
-    expect(said(timeline)).toEqual(['number 2', 'number 3', 'Failover of n0: no new master yet']);
-    expect(timeline.changesSince(revision).removed).toEqual([absorbed?.id]);
+    const activity = new ActivityLog();
+    activity.add(cause(1));
+    activity.add(cause(2, 't/n5'));
+    activity.add(note(3, { part: { role: 'cause', shard: 1, node: 't/n0' } }));
+    const { revision } = activity;
+    const [absorbed] = activity.latest(10);
+    activity.add(begin(4));
+    expect(said(activity)).toEqual(['number 2', 'number 3', 'Failover of n0: no new master yet']);
+    expect(activity.changesSince(revision).removed).toEqual([absorbed?.id]);
   });
 
   test('a trouble that was over has caused nothing', () => {
-    const timeline = new ActivityLog();
-    timeline.add(cause(1));
-    timeline.add(note(2, { part: { role: 'recovery', shard: 0, node: 't/n0' } }));
-    timeline.add(begin(3));
-    expect(timeline.latest(10).at(-1)?.steps?.length).toBe(1);
-    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(3);
+    const activity = new ActivityLog();
+    activity.add(cause(1));
+    activity.add(note(2, { part: { role: 'recovery', shard: 0, node: 't/n0' } }));
+    activity.add(begin(3));
+    expect(activity.latest(10).at(-1)?.steps?.length).toBe(1);
+    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(3);
   });
 
   test('the next failover of a shard is another one', () => {
-    const timeline = new ActivityLog();
-    timeline.add(begin(1));
-    timeline.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
-    timeline.add(cause(3, 't/n1'));
-    timeline.add(begin(4, 't/n1'));
-    expect(said(timeline)).toEqual([
+    const activity = new ActivityLog();
+    activity.add(begin(1));
+    activity.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    activity.add(cause(3, 't/n1'));
+    activity.add(begin(4, 't/n1'));
+    expect(said(activity)).toEqual([
       'n0 → n1: failed over within 1.0 s',
       'Failover of n1: no new master yet',
     ]);
   });
 
   test('an operation that leads one says what came of it', () => {
-    const timeline = new ActivityLog();
-    timeline.add(begin(1));
-    timeline.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
-    timeline.add(note(3, { what: text('writers waited {0}', '12 ms'), part: { role: 'result', shard: 0 } }));
-    expect(said(timeline)).toEqual(['writers waited 12 ms']);
-    expect(timeline.latest(1)[0]?.steps?.length).toBe(2);
+    const activity = new ActivityLog();
+    activity.add(begin(1));
+    activity.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    activity.add(note(3, { what: text('writers waited {0}', '12 ms'), part: { role: 'result', shard: 0 } }));
+    expect(said(activity)).toEqual(['writers waited 12 ms']);
+    expect(activity.latest(1)[0]?.steps?.length).toBe(2);
     // What a node tells a moment later is still of this one; another result is not.
-    timeline.add(note(4, { part: { role: 'follows', shard: 0, node: 't/n2' } }));
-    expect(said(timeline)).toEqual(['writers waited 12 ms']);
-    expect(timeline.latest(1)[0]?.steps?.length).toBe(3);
-    timeline.add(note(5, { part: { role: 'result', shard: 0 } }));
-    expect(said(timeline)).toEqual(['writers waited 12 ms', 'number 5']);
+    activity.add(note(4, { part: { role: 'follows', shard: 0, node: 't/n2' } }));
+    expect(said(activity)).toEqual(['writers waited 12 ms']);
+    expect(activity.latest(1)[0]?.steps?.length).toBe(3);
+    activity.add(note(5, { part: { role: 'result', shard: 0 } }));
+    expect(said(activity)).toEqual(['writers waited 12 ms', 'number 5']);
   });
 });
 
@@ -131,23 +131,23 @@ describe('following along', () => {
     if (!recording) throw new Error('no recording');
     const page = new Map<string, unknown>();
     for (const [, at] of recording.messages) {
-      const timeline = play(recording, at);
-      const { changed, removed } = timeline.changesSince(0);
+      const activity = play(recording, at);
+      const { changed, removed } = activity.changesSince(0);
       for (const id of removed) page.delete(id);
       for (const e of changed) page.set(e.id, e);
-      expect([...page.values()]).toEqual(expect.arrayContaining([...timeline.latest(200)]));
-      expect(page.size).toBe(timeline.latest(Number.POSITIVE_INFINITY).length);
+      expect([...page.values()]).toEqual(expect.arrayContaining([...activity.latest(200)]));
+      expect(page.size).toBe(activity.latest(Number.POSITIVE_INFINITY).length);
     }
   });
 
   test('what was restored stands before, and is not doubled', () => {
-    const [old, timeline] = [new ActivityLog(), new ActivityLog()];
+    const [old, activity] = [new ActivityLog(), new ActivityLog()];
     old.add(note(1));
     old.add(note(2));
-    timeline.add(note(3));
-    expect(timeline.merge(old.sharedEntries())).toBe(true);
-    expect(timeline.merge(old.sharedEntries())).toBe(false);
-    expect(said(timeline)).toEqual(['number 1', 'number 2', 'number 3']);
+    activity.add(note(3));
+    expect(activity.merge(old.sharedEntries())).toBe(true);
+    expect(activity.merge(old.sharedEntries())).toBe(false);
+    expect(said(activity)).toEqual(['number 1', 'number 2', 'number 3']);
   });
 });
 
@@ -228,10 +228,10 @@ test('entries that 1.0.0 stored are read as they are', () => {
 test.each([true, false])(
   'sentinels that notice a failure later are not named with the first (failover: %s)',
   (failsOver) => {
-    const timeline = new ActivityLog();
+    const activity = new ActivityLog();
     const part = { role: 'suspicion', shard: 0, node: 't/n0' } as const;
     const down = (second: number, by: string) =>
-      timeline.add(
+      activity.add(
         note(second, {
           kind: 'sentinel',
           about: 'seen n0',
@@ -242,10 +242,10 @@ test.each([true, false])(
       );
     down(5, 's1');
     if (failsOver)
-      timeline.add(note(6, { part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0' } }));
+      activity.add(note(6, { part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0' } }));
     down(14, 's2');
     down(14.5, 's3');
-    const lines = eventsSince(timeline.latest(10), 0).map(
+    const lines = eventsSince(activity.latest(10), 0).map(
       ({ afterMs, what }) => `${afterMs} ${render(what)}`,
     );
     expect(lines.filter((line) => line.endsWith('down'))).toEqual([

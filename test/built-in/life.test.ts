@@ -90,7 +90,7 @@ describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) =
     for (const pid of enginesPids()) process.kill(pid, 'SIGKILL');
   }
 
-  test('an engine keeps others off its folder, also before it listens', async () => {
+  test('a second engine for the same folder exits, even without a socket, and simultaneous starts give one engine', async () => {
     rmSync(builtInSocket(folder));
     const [program = '', ...args] = command;
     const second = spawn(program, [...args, folder]);
@@ -140,7 +140,7 @@ describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) =
     expect((await inspectContainer(lab.engine, id)).State).toMatchObject({ ExitCode: 0 });
   });
 
-  test('containers go on when the engine dies, and the next engine knows how they are and were', async () => {
+  test('containers keep running when the engine dies, and the next engine knows their states and exit codes', async () => {
     const runs = await sleeper(
       'runs',
       'echo here > /kept/file; trap "exit 5" TERM; while :; do sleep 0.1; done',

@@ -131,7 +131,7 @@ test('a private image is pulled with the login of the docker command', async () 
   }
 });
 
-test('what is not there, or not what it should be, is refused', async () => {
+test('a pull fails for a missing tag, and for a layer that does not match its digest', async () => {
   const missing = pullImage(lab.engine, reference.replace('1.0', '2.0'));
   await expect(missing).rejects.toMatchObject({ why: expect.stringContaining('not found') });
   const real = await layer({ 'etc/file': 'real' });

@@ -19,7 +19,7 @@ describe('the API for other extensions', function () {
   });
   after(() => mine.removeAll());
 
-  it('creates, tells, mends, changes, fails over and removes', async () => {
+  it('creates, lists, repairs, changes, fails over and removes a topology', async () => {
     const steps: string[] = [];
     let changes = 0;
     const listening = api.onDidChange(() => changes++);
@@ -69,7 +69,7 @@ describe('the API for other extensions', function () {
     assert.equal(await api.snapshot(made.id), undefined);
   });
 
-  it('rejects with what failed, and stops when it is told to', async () => {
+  it('rejects with the cause of a failure, and cancels when its signal is aborted', async () => {
     await assert.rejects(api.failOver('nobody'), /no topology nobody/);
     // Another extension may be written without types.
     const wrong = { shape: 'ring', name: 'x', image: 'redis:8.0' } as never;

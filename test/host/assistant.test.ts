@@ -85,7 +85,7 @@ describe('the assistant’s tools', function () {
     assert.equal(api.monitor.store.get(row?.id ?? ''), undefined);
   });
 
-  it('say what is wrong with what they are asked for', async () => {
+  it('reject an invalid shape or an unknown topology with the reason', async () => {
     await assert.rejects(call('create', { shape: 'ring', name: 'x', image: 'redis:8.0' }), /shape/);
     await assert.rejects(call('read', { topology: 'nobody' }), /no topology nobody.*known:/s);
   });
@@ -118,7 +118,7 @@ describe('the assistant’s tools', function () {
     await assert.rejects(call('reshard', { topology: id, how: 'move' }), /“to” is missing/);
   });
 
-  it('drill a failure, and tell what programs felt @long', async () => {
+  it('run a failure drill, and report its impact on clients @long', async () => {
     const id = await mine.make('replication', 'assist');
     const wish = { topology: id, fault: 'restart' } as const;
     const asked = await question(drillTool, wish);
@@ -130,7 +130,7 @@ describe('the assistant’s tools', function () {
     await assert.rejects(call('drill', { topology: id, fault: 'flood' }), /not one of kill, freeze/);
   });
 
-  it('mend what is wrong, with the commands that were shown @long', async () => {
+  it('repair a finding with the commands that the confirmation showed @long', async () => {
     const id = await mine.make('replication', 'assist');
     const replica = nodes(id).find((n) => n.intended === 'replica');
     assert.ok(replica);

@@ -71,7 +71,7 @@ describe('redis-cli in a terminal', function () {
     terminal.close();
   });
 
-  it('is one for each node, listed as the user’s terminal, and ended when closed @long', async () => {
+  it('opens once for each node, is listed as the user’s terminal, and ends when closed @long', async () => {
     const node = api.monitor.store.get(id)?.nodes[1];
     assert.ok(node);
     const open = (...args: unknown[]) =>
@@ -102,7 +102,7 @@ describe('redis-cli in a terminal', function () {
     await eventually('its connection is gone', async () => !(await clients()).includes(TERMINAL_CLIENT_NAME));
   });
 
-  it('is handed a password that does not stand in its container, and shows none of it', async () => {
+  it('logs in with a password that is not in its container, and never shows it', async () => {
     const topology = api.monitor.store.get(id);
     const node = topology?.nodes[0];
     assert.ok(topology && node);

@@ -112,7 +112,7 @@ describe('the tree', function () {
     for (const node of nodes) await showsIcon(node, 'pass-filled');
   });
 
-  it('fires for no more than five changes a second', async () => {
+  it('fires at most five change events a second', async () => {
     let fired = 0;
     const listening = api.view.tree.onDidChangeTreeData(() => fired++);
     await new Promise((done) => setTimeout(done, 2000));

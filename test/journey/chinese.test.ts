@@ -13,7 +13,7 @@ function assertChinese(what: string, seen: string): void {
 }
 
 journey(
-  'everything in Chinese',
+  'the wizard and the views are shown in Chinese',
   'chinese',
   async (me) => {
     const { workbench, testbed, errors, picture } = me;

@@ -46,7 +46,7 @@ async function seeTogether(
 }
 
 journey(
-  'the cluster exercise in the console, in Chinese, with a wrong MEET and the braces, up to its report',
+  'the cluster exercise is completed in the console in Chinese, despite a wrong MEET, and gives a report',
   'console',
   async (me) => {
     const { workbench } = me;

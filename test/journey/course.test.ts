@@ -6,7 +6,7 @@ import { journey } from './journey';
 import { Learner, settings } from './learner';
 
 journey(
-  'an experiment and a repair, each through to the next exercise',
+  'an experiment and a repair exercise can be completed, and each leads to the next exercise',
   'course',
   async (me) => {
     const { workbench, testbed, picture } = me;

@@ -5,7 +5,7 @@ import { journey } from './journey';
 import { assertHealthyRows, rowOf, seeRow } from './tree';
 import { Wizard } from './wizard';
 
-journey('a cluster with a generated password', 'cluster', async (me) => {
+journey('the wizard creates a cluster with a generated password', 'cluster', async (me) => {
   const { workbench, testbed, picture } = me;
   const wizard = await Wizard.open(workbench);
   await wizard.box.choose('Cluster');

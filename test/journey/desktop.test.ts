@@ -29,7 +29,7 @@ function send(port: number, command: string, ...args: string[]): Promise<unknown
 }
 
 journey(
-  'the README’s first failover, with no route to containers and ports that are forwarded late',
+  'the README’s first failover works with no route to containers and with ports that are forwarded late',
   'desktop',
   async ({ workbench, picture }) => {
     const wizard = await Wizard.open(workbench);

@@ -48,7 +48,7 @@ function isRunning(pid: number): boolean {
 }
 
 journey(
-  'from Connect… to a passed drill, with the code as it was copied',
+  'code that is copied from Connect… passes a drill',
   'drill-copied',
   async (me) => {
     const { workbench, picture } = me;

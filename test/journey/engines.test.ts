@@ -42,7 +42,7 @@ afterAll(async () => {
 }, 60_000);
 
 journey(
-  'two engines stand in the tree, one of them behind mutual TLS: what is made on the second is worked with there, and it may go and come back',
+  'a second engine behind mutual TLS is shown in the tree, runs topologies, and can go away and come back',
   'engines',
   async (me) => {
     const { workbench, testbed, picture } = me;

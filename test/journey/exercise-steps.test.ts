@@ -8,7 +8,7 @@ import { seeTerminal } from './text';
 import { rowsOf, seeRow } from './tree';
 
 journey(
-  'the replication exercise, with 127.0.0.1 as the master’s address',
+  'the replication exercise explains why 127.0.0.1 is the wrong master address, and can be finished',
   'learn-replication',
   async (me) => {
     const { workbench } = me;
@@ -52,7 +52,7 @@ journey(
 );
 
 journey(
-  'the Sentinel exercise, with a mistyped master name and a reload',
+  'the Sentinel exercise points out a mistyped master name, and survives a reload',
   'learn-sentinel',
   async (me) => {
     const { workbench, testbed } = me;
@@ -99,7 +99,7 @@ journey(
 );
 
 journey(
-  'the cluster exercise, with slots left uncovered',
+  'the cluster exercise points out slots that were left unassigned, and can be finished',
   'learn-cluster',
   async (me) => {
     const { workbench } = me;

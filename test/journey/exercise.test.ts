@@ -59,7 +59,7 @@ async function fix(
   await item.waitFor({ state: 'detached' });
 }
 
-journey('the write-up’s cluster, of which slots were lost, is mended by a button', 'exercise-cluster', (me) =>
+journey('the write-up’s cluster, which has lost slots, is repaired with a button', 'exercise-cluster', (me) =>
   byHand(async (hand) => {
     await brokenCluster(hand);
     const name = hand.prefix;
@@ -83,7 +83,7 @@ journey('the write-up’s cluster, of which slots were lost, is mended by a butt
 );
 
 journey(
-  'the write-up’s sentinels, which do not even start, are mended by a button',
+  'the write-up’s sentinels, which fail to start, are repaired with a button',
   'exercise-sentinels',
   (me) =>
     byHand(async (hand) => {

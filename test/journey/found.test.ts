@@ -11,7 +11,7 @@ import { rowOf, rowsOf, seeRow } from './tree';
 const IMAGE = 'redis:8.0';
 
 journey(
-  'topologies that others made: seen, opened, unlocked, ignored',
+  'topologies that were created elsewhere are discovered, and can be opened, unlocked and ignored',
   'found',
   async ({ workbench, errors, picture }) => {
     const hand = new ByHand();

@@ -31,7 +31,7 @@ const [REPLICATION = '', SENTINEL = '', CLUSTER = ''] = process.env.LAB_HANDOUT
     ].map((parts) => parts.join('\n'));
 
 journey(
-  'all three exercises in Chinese, by pasting a course’s handout, in one report',
+  'pasting a course’s handout completes all three exercises in Chinese, and gives one report',
   'handout',
   async (me) => {
     const { workbench, picture } = me;

@@ -73,7 +73,7 @@ async function openBrokenFile({ workbench, editor }: JourneyContext, project = C
 }
 
 journey(
-  'without an engine, from opening a broken Compose file to an empty Problems',
+  'without an engine, Quick Fixes clear all problems of a broken Compose file',
   'lint',
   async (me) => {
     const { workbench, picture } = me;
@@ -188,7 +188,7 @@ journey(
 );
 
 journey(
-  'the linter in Chinese',
+  'the linter previews and applies its fixes in Chinese',
   'lint-chinese',
   async (me) => {
     const { workbench, picture } = me;

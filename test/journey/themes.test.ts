@@ -31,7 +31,7 @@ function offences(editor: Editor): string[] {
 }
 
 journey(
-  'the dashboard in every kind of theme, and nothing refused by its security policy',
+  'the dashboard renders in every kind of theme without violating its content security policy',
   'themes',
   async (me) => {
     const { editor, workbench, testbed, picture } = me;

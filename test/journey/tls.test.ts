@@ -8,7 +8,7 @@ import { readableTerminal, seeTerminal } from './text';
 import { rowOf, seeRow } from './tree';
 
 journey(
-  'a topology with TLS: seen, talked to, its CA certificate exported',
+  'a TLS topology is shown as such, redis-cli connects to it, and its CA certificate can be exported',
   'tls',
   async (me) => {
     const { workbench, testbed, editor, picture } = me;

@@ -11,7 +11,7 @@ const replication = () => statefulSet('redis', 2, [container('redis', followsFir
 const without = (resource: string) =>
   manualsRole().rules.filter(({ resources }) => !resources.includes(resource));
 
-test('whatever keeps us out gets a clear message, and never a ✔', async () => {
+test('each failure to access a namespace gets a clear message, and never a ✔', async () => {
   const ns = await Namespace.with();
   const refusal = async (env = {}, ...options: string[]): Promise<string> => {
     const { code, stdout, stderr } = await ns.lab(['status', '-n', ns.name, ...options], env);

@@ -18,7 +18,7 @@ test.for([
   ['alone, it loses what comes after the damage', 0, '1'],
   ['with a replica, it gets all of its data', 1, '2'],
 ] as const)(
-  'a master with a damaged append-only file is mended by the commands: %s',
+  'the printed commands repair a master with a damaged append-only file: %s',
   async ([, replicas, keys]) => {
     const ns = await Namespace.with();
     const mounts = [{ name: 'data', mountPath: '/data', subPath: ns.name }];

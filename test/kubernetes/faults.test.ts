@@ -25,7 +25,7 @@ async function diagnosed(ns: Namespace, kinds: string[], ...options: string[]) {
   return last;
 }
 
-test('a cluster that was never formed, and then loses all its addresses', async () => {
+test('the printed commands form a cluster that was never created, and rejoin it after all pod addresses change', async () => {
   const pods = statefulSet('redis', 6, [container('redis', `exec ${CLUSTER_NODE}`)]);
   const ns = await Namespace.with(...pods);
   await ns.addresses(...podsOf('redis', 6));
@@ -46,7 +46,7 @@ test('a cluster that was never formed, and then loses all its addresses', async 
   await ns.healthy();
 });
 
-test('a node that a cluster was scaled down by is left over', async () => {
+test('a node that remains listed after a scale-down is reported, and the printed commands forget it', async () => {
   const ns = await Namespace.with(...statefulSet('redis', 7, [container('redis', `exec ${CLUSTER_NODE}`)]));
   await formCluster(ns);
   await ns.cli('redis-0', `CLUSTER MEET ${await ns.addresses('redis-6')} 6379`);
@@ -57,7 +57,7 @@ test('a node that a cluster was scaled down by is left over', async () => {
   await ns.says('redis-0', 'CLUSTER INFO', /known_nodes:6/);
 });
 
-test('sentinels keep a deleted pod, and then miss a second master', async () => {
+test('sentinels that still monitor a deleted pod are reported, and so is a second master that they miss', async () => {
   const env = [fromSecret('REDIS_PASSWORD', 'cache')];
   const server = `${SERVER} --requirepass "$REDIS_PASSWORD" --masterauth "$REDIS_PASSWORD"`;
   const ns = await Namespace.with(
@@ -95,25 +95,28 @@ test('sentinels keep a deleted pod, and then miss a second master', async () => 
 test.each([
   ['its data', true],
   ['no data', false],
-])('replicas follow a deleted pod, whose successor has %s', async (_, data) => {
-  const server = `exec ${SERVER} --appendonly no --save '60 1'`;
-  const ns = await Namespace.with(...statefulSet('redis', 3, [container('redis', server, { data })]));
-  const [old] = await ns.addresses(...podsOf('redis', 3));
-  await ns.cli('redis-0', 'SET order kept');
-  for (const pod of ['redis-1', 'redis-2']) {
-    await ns.cli(pod, `REPLICAOF ${old} 6379`);
-    await ns.says(pod, 'GET order', /kept/);
-  }
-  await ns.replace('redis-0');
-  const found = await diagnosed(ns, ['link-refused']);
-  expect(found.problems[0]?.remedy).toContain('A restart of a pod can undo this');
-  if (!data) await record(ns, 'empty-master');
-  await ns.paste(found);
-  await ns.healthy();
-  for (const pod of podsOf('redis', 3)) expect(await ns.cli(pod, 'GET order')).toBe('kept\n');
-});
+])(
+  'replicas of a deleted pod are reported, and the advice keeps their keys if its successor has %s',
+  async (_, data) => {
+    const server = `exec ${SERVER} --appendonly no --save '60 1'`;
+    const ns = await Namespace.with(...statefulSet('redis', 3, [container('redis', server, { data })]));
+    const [old] = await ns.addresses(...podsOf('redis', 3));
+    await ns.cli('redis-0', 'SET order kept');
+    for (const pod of ['redis-1', 'redis-2']) {
+      await ns.cli(pod, `REPLICAOF ${old} 6379`);
+      await ns.says(pod, 'GET order', /kept/);
+    }
+    await ns.replace('redis-0');
+    const found = await diagnosed(ns, ['link-refused']);
+    expect(found.problems[0]?.remedy).toContain('A restart of a pod can undo this');
+    if (!data) await record(ns, 'empty-master');
+    await ns.paste(found);
+    await ns.healthy();
+    for (const pod of podsOf('redis', 3)) expect(await ns.cli(pod, 'GET order')).toBe('kept\n');
+  },
+);
 
-test('the Service for the master selects a replica, and then the master follows itself', async () => {
+test('a master Service that selects a replica, and a master that replicates itself, are reported and fixed', async () => {
   const ns = await Namespace.with(
     service('writer', { workload: 'redis', role: 'master' }),
     ...statefulSet('redis', 3, [container('redis', followsFirst('redis', SERVER))]),
@@ -132,7 +135,7 @@ test('the Service for the master selects a replica, and then the master follows 
   for (const pod of podsOf('redis', 3)) expect(await ns.cli(pod, 'GET order')).toBe('kept\n');
 });
 
-test('pods that do not start, are not ready, or turn their peers away', async () => {
+test('pods that do not start, are not ready or reject their peers are each reported with the cause', async () => {
   const ns = await Namespace.with(
     ...statefulSet('crashing', 1, [container('redis', `exec ${SERVER} --no-such-setting 1`)]),
     ...statefulSet('pending', 1, [container('redis', SERVER, { resources: { requests: { cpu: '500' } } })]),

@@ -39,7 +39,7 @@ async function expectOnlyReads(ns: Namespace, pods: string[], ...options: string
   }
 }
 
-test('sentinels beside their data nodes, with names and a password', async () => {
+test('sidecar sentinels with host names and a password are found healthy, using only read commands', async () => {
   const ns = await Namespace.with(...withSidecars('cache'));
   ns.login = '--no-auth-warning -a "$REDIS_PASSWORD"';
   const { nodes, name, shape } = await ns.healthy('--read-secrets');
@@ -61,7 +61,7 @@ test('sentinels beside their data nodes, with names and a password', async () =>
   expect(stdout + stderr).not.toContain('pod-s3cret');
 });
 
-test('a cluster of an operator, which declares no port', async () => {
+test('an operator’s cluster that declares no port is found healthy, using only read commands', async () => {
   const labels = { cluster: 'redis', redis_setup_type: 'cluster' };
   const ns = await Namespace.with(
     ...statefulSet('redis', 6, [container('redis', `exec ${CLUSTER_NODE}`, { port: 0 })], { labels }),
@@ -72,7 +72,7 @@ test('a cluster of an operator, which declares no port', async () => {
   await expectOnlyReads(ns, podsOf('redis', 6));
 });
 
-test('a namespace with two releases, TLS, a Service in between, and a client', async () => {
+test('two releases with TLS, a Service and a client in one namespace are found healthy', async () => {
   const ns = await Namespace.with();
   const subject = ['-subj', '/CN=redis', '-keyout', 'tls.key', '-out', 'tls.crt'];
   await run('openssl', ['req', '-x509', '-nodes', '-newkey', 'rsa:2048', ...subject], {
@@ -144,7 +144,7 @@ test('a namespace with two releases, TLS, a Service in between, and a client', a
   expect(await ask('read', { topology: 'cache', readSecrets: true })).toContain('2 of 2 replicas in sync');
 });
 
-test('after a rolling restart, only what is true remains', async () => {
+test('after a rolling restart, the topology is healthy, and only the old replica addresses are reported as stale', async () => {
   const ns = await Namespace.with(...statefulSet('redis', 3, [container('redis', followsFirst('redis'))]));
   const [master, ...old] = await ns.addresses(...podsOf('redis', 3));
   await ns.apply(

@@ -144,7 +144,7 @@ test('at 200 % zoom nothing is cut off', async () => {
   await o.close();
 });
 
-test('who prefers no motion gets none; others see data flow', async () => {
+test('the data flow is animated, unless the user prefers reduced motion', async () => {
   for (const [reducedMotion, wanted] of [
     [true, 'none'],
     [false, 'flow'],

@@ -53,7 +53,7 @@ test('in a cluster, it follows the master of its shard', async () => {
   await o.close();
 });
 
-test('it stays on a master that is cut off and replaced, until that becomes a replica or stops', async () => {
+test('the console stays on a master that is cut off and replaced, until that becomes a replica or stops', async () => {
   for (const ending of [withRoles(1, 'master', 1), withNode(splitBrain(), 'sessions-6379', stopped)]) {
     const o = await openConsole(HEALTHY);
     await o.show(splitBrain());
@@ -80,7 +80,7 @@ test('a console that is first opened during a split brain is on the old master t
   }
 });
 
-test('it stays on a node that the user has picked, also in a page that is made anew', async () => {
+test('the console stays on a node that the user has picked, also after the page is recreated', async () => {
   const o = await openConsole(HEALTHY);
   await card(o, 'sessions-6381').click();
   await o.show(REPLACED);
@@ -114,7 +114,7 @@ test('exit folds the console away, and is not sent', async () => {
   await o.close();
 });
 
-test('a look at the details of the master does not keep it there', async () => {
+test('viewing the master’s details does not stop the console from following a failover', async () => {
   const o = await openConsole(HEALTHY);
   await card(o, 'sessions-6379').click();
   await o.send({ kind: 'open', inspect: 'sessions/sessions-6379' });
@@ -135,7 +135,7 @@ test('a command that has been begun goes to the node that the prompt showed, bef
   await o.close();
 });
 
-test('it waits while either connection has a database, a transaction or a login of its own', async () => {
+test('the console does not switch nodes while either connection has its own database, transaction or login', async () => {
   const o = await openConsole(HEALTHY);
   for (const modes of [
     { 'sessions-6379': '[2]' },
@@ -151,7 +151,7 @@ test('it waits while either connection has a database, a transaction or a login 
   await o.close();
 });
 
-test('it waits for pasted commands', async () => {
+test('the console does not switch nodes while pasted commands are pending', async () => {
   const o = await openConsole(HEALTHY);
   await enter(o, '127.0.0.1:6379> set a 1');
   await o.show(REPLACED);
@@ -161,7 +161,7 @@ test('it waits for pasted commands', async () => {
   await o.close();
 });
 
-test('input that returns to a page that is made anew keeps its node', async () => {
+test('unsent input that is restored in a recreated page keeps its node', async () => {
   const o = await open({ kept: { isConsoleOpen: true, consoleNode: 'sessions/sessions-6379' } });
   await o.show(REPLACED);
   await answerConsole(o, 'replay', 'FLUSHALL');
@@ -172,7 +172,7 @@ test('input that returns to a page that is made anew keeps its node', async () =
   await o.close();
 });
 
-test('it stays while a learner connects the nodes, and follows afterwards', async () => {
+test('the console stays on its node while a learner connects the nodes, and follows the master afterwards', async () => {
   const atStep = (done: number, snapshot: PageSnapshot): PageSnapshot => ({
     ...withoutSentinels(snapshot),
     exercise: { shape: 'replication', done },

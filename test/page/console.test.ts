@@ -252,7 +252,7 @@ test('a long reply shows its start, and the console can be resized and cleared',
 });
 
 test.for(['dark', 'light'] as const)(
-  'ids get names, bytes a reading, and a stream can be stopped: %s',
+  'node ids are annotated with names and escaped bytes with text, and a subscription can be stopped: %s',
   ALL,
   async (theme) => {
     const o = await open({ theme, width: 1024, height: 700, kept: { isConsoleOpen: true } });

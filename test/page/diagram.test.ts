@@ -241,7 +241,7 @@ test('a form for moving slots outlives a page that is made anew, with what was t
   await again.close();
 });
 
-test('who has chosen the table gets it in the next dashboard too, until another choice', async () => {
+test('the choice of the table view carries over to the next dashboard, until it is changed', async () => {
   const o = await open({ ...NO_CONSOLE, asTable: true });
   await o.show(cluster());
   expect(await shape(o).locator('tbody tr').count()).toBe(6);

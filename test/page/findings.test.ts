@@ -27,7 +27,7 @@ const made = (change: Partial<Finding>): Finding => ({
   ...change,
 });
 
-test('without findings there is no way to them; with some the worst is the sentence of the header, and open in the side panel', async () => {
+test('the findings button appears only with findings, and the worst is the headline and opens in the side panel', async () => {
   const o = await open();
   const hole = { ...clusterWithHole(), spec: undefined };
   await o.show(replication());
@@ -166,7 +166,7 @@ test.each([
   ['dark', 1100],
   ['light', 1100],
   ['dark', 420],
-] as const)('a picture in %s at %i px', async (theme, width) => {
+] as const)('findings fit without horizontal scrolling in the %s theme at %i px', async (theme, width) => {
   const o = await open({ theme, width });
   const hole = { ...clusterWithHole(), spec: undefined };
   await o.show(hole);

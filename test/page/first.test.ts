@@ -16,7 +16,7 @@ const hydration: MessageToPage = {
   activity: [],
 };
 
-test('what stands in the document is shown without a message; the page still asks for what is new', async () => {
+test('state that is embedded in the document is shown at once, and the page still asks for updates', async () => {
   const { page, sent, show, offences, close } = await open({ initialMessages: [hydration] });
   await page.locator('header h1').waitFor();
   await expect.poll(() => page.locator('h1').textContent()).toBe(cluster().name);
@@ -28,7 +28,7 @@ test('what stands in the document is shown without a message; the page still ask
   await close();
 });
 
-test('a document that holds nothing that the page knows is a page that waits, and says so to the extension', async () => {
+test('if the embedded state is invalid, the page tells the extension and waits', async () => {
   const { page, sent, offences, close } = await open({
     initialMessages: [{ kind: 'nonsense' } as unknown as MessageToPage],
   });

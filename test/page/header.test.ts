@@ -45,7 +45,7 @@ test('a healthy topology is one sentence and a row of figures that its nodes rep
   await o.close();
 });
 
-test('the lag says so if a replica that responds is not counted', async () => {
+test('the lag figure says how many replicas it covers if a responding one is left out', async () => {
   const o = await open();
   const whole = replication();
   const [master] = replication(1).nodes;
@@ -110,7 +110,7 @@ test('when a master dies, the header says what happened, what clients see, and w
   await o.close();
 });
 
-test('a master that is cut off from its network is as lost as one that has stopped, in every part', async () => {
+test('a master that is cut off from its network is shown as down in the header, the diagram and the side panel', async () => {
   const o = await open();
   await o.show(withNode(replication(), 'cache-6379', cutOff));
   expect(await headerWords(o)).toEqual({
@@ -129,7 +129,7 @@ test('a master that is cut off from its network is as lost as one that has stopp
   await o.close();
 });
 
-test('red is for what clients suffer from; all else that is not well leaves the header as it is', async () => {
+test('the header turns red only for an outage that affects clients, not for other problems', async () => {
   const o = await open();
   await o.show(withNode(replication(), 'cache-6380', linkDown(4)));
   expect(await header(o).getAttribute('class')).toBe('header warning');
@@ -166,7 +166,7 @@ test('without an engine, the page says so once, confirms nothing, and offers to 
   await o.close();
 });
 
-test('creation: under way, broken off with a way to finish it, and with containers missing', async () => {
+test('the header shows a creation as running, interrupted or missing containers, with the matching buttons', async () => {
   const o = await open();
   const snapshot = replication();
   await o.show({ ...snapshot, state: 'creating', nodes: snapshot.nodes.slice(0, 1).map(notAsked) });
@@ -214,7 +214,7 @@ test('an addition that nobody finished can be finished and removed, also while t
   await o.close();
 });
 
-test('one button is obvious: Connect where all is well, a start where all is stopped, a password where one is missing', async () => {
+test('the primary button is Connect when healthy, Start when all is stopped, or asks for a missing password', async () => {
   const o = await open();
   const primary = () => o.page.locator('.btn.primary').allTextContents();
   await o.show(cluster());
@@ -259,7 +259,7 @@ test('the toolbar begins with Failover and Move Slots, which keep their places, 
   await o.close();
 });
 
-test('nothing shifts by a pixel, whatever the header has to say', async () => {
+test('the layout does not shift when the header’s content changes', async () => {
   const o = await open({ width: 1100 });
   const places = async () => {
     const boxes = await Promise.all(

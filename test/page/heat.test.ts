@@ -87,7 +87,7 @@ test('keys are shown from the start, in their owners’ colors; evenly filled sl
   await o.close();
 });
 
-test('keys: bars by height, the hottest slots as ways to them, the number of the slot pointed at', async () => {
+test('the Keys view draws a bar for each slot, links to the busiest slots, and shows the count under the pointer', async () => {
   const o = await open();
   await o.show(cluster());
   await choose(o, 'Keys');
@@ -135,7 +135,7 @@ test('CPU and network are per second: the first figures come with the second ans
   await o.close();
 });
 
-test('never a second question while one is not answered; none when owners are shown again, or the topology is gone', async () => {
+test('statistics are requested one at a time, and no longer once Owners is chosen or the topology is gone', async () => {
   const o = await open({ clock: true });
   await o.show(cluster());
   await choose(o, 'Keys');
@@ -160,7 +160,7 @@ test('never a second question while one is not answered; none when owners are sh
   await o.close();
 });
 
-test('who refuses is named with its words; a malformed answer is refused', async () => {
+test('a node that refuses statistics is named with its error, and a malformed reply is rejected', async () => {
   const o = await open({ clock: true });
   await o.show(cluster());
   await choose(o, 'Keys');

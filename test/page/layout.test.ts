@@ -144,7 +144,7 @@ describe.each([
   });
 });
 
-test('the console goes with its room, unless it has been typed in', async () => {
+test('the console is hidden when the window gets too small, unless it has been typed in', async () => {
   const o = await open(LARGE);
   await o.show(sentinel());
   await o.page.setViewportSize(SMALL);

@@ -108,7 +108,7 @@ test('a plan is asked about once, when the typing pauses, and not again with eve
   await o.close();
 });
 
-test('what cannot be counted is said, and asked again on demand', async () => {
+test('if keys cannot be counted, the form says why and offers Try Again', async () => {
   const o = await open();
   await o.show(cluster());
   await button(bar(o), 'Move Slots…').click();
@@ -128,7 +128,7 @@ test('what cannot be counted is said, and asked again on demand', async () => {
   await o.close();
 });
 
-test('exact slots are taken from whoever has them', async () => {
+test('specific slots are taken from their current owners, and an invalid range is refused', async () => {
   const o = await open();
   await o.show(cluster());
   await button(bar(o), 'Move Slots…').click();

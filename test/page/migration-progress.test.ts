@@ -17,7 +17,7 @@ const later = (o: Opened, ms: number, snapshot = movingSlots()) =>
     now: NOW + ms,
   });
 
-test('how it goes is told in slots, keys, speed and time, with what is under way in the side panel', async () => {
+test('progress is shown in slots, keys, speed and time left, with the current batch in the side panel', async () => {
   const o = await open();
   await o.show(movingSlots());
   await o.send({ kind: 'migration', progress: running() });
@@ -60,7 +60,7 @@ test('pause, continue and cancel are ordered from the host; the button keeps the
   await o.close();
 });
 
-test('an order that is not taken says why', async () => {
+test('a Pause that the extension rejects shows the reason', async () => {
   const o = await open();
   await o.show(cluster());
   await o.send({ kind: 'migration', progress: running() });
@@ -71,7 +71,7 @@ test('an order that is not taken says why', async () => {
   await o.close();
 });
 
-test('slots left open are told once that is sure, with two ways out', async () => {
+test('slots that stay open are reported as an unfinished migration after a delay, with Undo and Finish', async () => {
   const o = await open();
   await o.show(movingSlots());
   // A migration that has just ended leaves open slots in the picture for a moment.
@@ -92,7 +92,7 @@ test('slots left open are told once that is sure, with two ways out', async () =
   await o.close();
 });
 
-test('slots that go on changing are somebody else at work', async () => {
+test('open slots that keep changing are reported as another client’s migration', async () => {
   const o = await open();
   await o.show(movingSlots());
   const fewer = movingSlots();

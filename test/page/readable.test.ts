@@ -164,14 +164,17 @@ test('the bars of the keys have a scale', async () => {
   await o.close();
 });
 
-test.each(['stopped', 'stopped cluster'] as const)('nothing has failed in what is %s', async (story) => {
-  const o = await open();
-  await STORIES[story](o, {});
-  expect(await shape(o).locator('.node .right').allInnerTexts()).toEqual(Array(6).fill('stopped'));
-  expect(await shape(o).locator('.down, .glyph, .ribbon, .more .btn').count()).toBe(0);
-  expect(await shape(o).textContent()).not.toContain('exit code');
-  await o.close();
-});
+test.each(['stopped', 'stopped cluster'] as const)(
+  'the nodes of a %s topology are drawn as stopped, not as failed',
+  async (story) => {
+    const o = await open();
+    await STORIES[story](o, {});
+    expect(await shape(o).locator('.node .right').allInnerTexts()).toEqual(Array(6).fill('stopped'));
+    expect(await shape(o).locator('.down, .glyph, .ribbon, .more .btn').count()).toBe(0);
+    expect(await shape(o).textContent()).not.toContain('exit code');
+    await o.close();
+  },
+);
 
 test('a sentence that is copied or read out has the whole name of its node', async () => {
   const o = await open();

@@ -70,7 +70,7 @@ test('a drill opens from the activity in the place of the picture, and Escape le
   await o.close();
 });
 
-test('the wait is marked where writes stop, and what happened then shows what it was made of', async () => {
+test('the chart marks the wait where writes stop, and the report breaks it down into its stages', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: drills });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
@@ -121,7 +121,7 @@ test('in a cluster each client has its own line, and the verdict names the one t
   await o.close();
 });
 
-test('who still waits when the drill ends cannot write again', async () => {
+test('the report does not say that clients can write again if they are still waiting when the drill ends', async () => {
   const o = await open();
   const felt = sentinelDrill.felt.map((client) => ({ ...client, waits: [{ fromMs: 30, forMs: 19_010 }] }));
   await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, felt })] });
@@ -174,7 +174,7 @@ test('Compare shows two drills side by side, with the version and settings that 
   await o.close();
 });
 
-test('it is copied and saved by the extension, which may refuse; the same drill concerns who is master now', async () => {
+test('the extension copies and saves a report, a failure is shown, and Run Again targets the current master', async () => {
   const o = await open(NO_CONSOLE);
   await o.show(midFailover(), {}, { activity: drills });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
@@ -200,7 +200,7 @@ test('it is copied and saved by the extension, which may refuse; the same drill 
   await o.close();
 });
 
-test('a script that failed is not hidden by clients that noticed nothing, and is run again by the topology', async () => {
+test('a failed script is reported although clients never waited, and Run Again repeats it on the topology', async () => {
   const o = await open();
   const script = { name: '<b>runbook.sh', fromMs: 0, tookMs: 1500, ending: 'exited', exitCode: 3 } as const;
   const felt = sentinelDrill.felt.map((client) => ({ ...client, waits: [], lost: 40 }));
@@ -223,7 +223,7 @@ test('a script that failed is not hidden by clients that noticed nothing, and is
   await o.close();
 });
 
-test('a reload of the window shows it again; one that is gone leaves the picture', async () => {
+test('an open report is restored after a reload, and closes if its drill is no longer in the activity', async () => {
   const kept = { topologyId: 'sessions', drill: sentinelDrill.at };
   const o = await open({ kept });
   await o.show(sentinel(), {}, { activity: drills });

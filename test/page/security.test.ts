@@ -89,7 +89,7 @@ test('an element cannot be described with an inline style, a handler in a string
   }
 });
 
-test('a program that would end its own element is refused', () => {
+test('a script that would close its own script element is refused', () => {
   const shell = { style: '', nonce: 'n', lang: 'en', title: 't' };
   for (const script of ['"</script>"', '`</SCRIPT >`', '"<!-- <script>"'])
     expect(() => pageHtml({ ...shell, script })).toThrow(RangeError);

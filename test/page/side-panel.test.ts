@@ -80,7 +80,7 @@ test('an entry gives its reasons, and those of its steps, only once it is opened
   await o.close();
 });
 
-test('filters show what comes from one side, also what went into a failover', async () => {
+test('each activity filter shows only the entries of its source, including those that are part of a failover', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: happened });
   const filters = sidePanel(o).getByRole('group', { name: 'Activity filter' });
@@ -102,7 +102,7 @@ test('filters show what comes from one side, also what went into a failover', as
   await o.close();
 });
 
-test('it is copied as text, with its steps; without a clipboard the text is there, selected', async () => {
+test('the activity is copied as text with its steps; without a clipboard, the text is shown selected', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: happened });
   await o.page.evaluate(() => {
@@ -196,7 +196,7 @@ test('the chart has a gap where nobody watched, but not between two slow rounds'
   expect(await linesOf([19, 17, 16.999, 7, 5], 16.999)).toBe(2);
 });
 
-test('a node offers what its state allows, and its facts', async () => {
+test('the side panel shows a node’s facts, and the actions that its state allows', async () => {
   const o = await open();
   const snapshot = replication();
   await o.show(snapshot, {}, { history: fiveMinutes(snapshot) });

@@ -7,7 +7,7 @@ import { cluster, clusterWithHole, hundredNodes, movingSlots } from './snapshots
 const { open } = pages();
 const section = ({ page }: Opened) => page.locator('.shape');
 
-test('a hole is seen on the ribbon, and no band leads from it', async () => {
+test('unassigned slots are visible on the ribbon, and get no band to a master', async () => {
   const o = await open();
   await o.show(cluster());
   const pixel = () =>
@@ -32,7 +32,7 @@ const readout = (o: Opened) => section(o).locator('.readout').textContent();
 const spoken = (o: Opened) => section(o).locator('[aria-live=polite]').textContent();
 const lastTick = (o: Opened) => section(o).locator('canvas').last().screenshot();
 
-test('arrow keys go through slots and ranges; who owns them is said once the keys rest', async () => {
+test('arrow keys move through slots and ranges, and the owner is announced after the last key press', async () => {
   const o = await open();
   await o.show(cluster());
   await ribbon(o).focus();
@@ -126,7 +126,7 @@ test('the slot of a key is found as the servers find it, and shown', async () =>
   await o.close();
 });
 
-test('slots on their way are told where they go', async () => {
+test('a migrating or importing slot shows its target node', async () => {
   const o = await open();
   await o.show(movingSlots());
   await section(o).locator('#find-key').focus();

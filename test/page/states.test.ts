@@ -7,7 +7,7 @@ import { stopped } from './snapshots/states';
 
 const { open } = pages();
 
-test('the page asks for everything, and says that it waits', async () => {
+test('a new page requests the full state, and shows Loading…', async () => {
   const { page, sent, offences, close } = await open();
   await expect.poll(() => page.locator('main').textContent()).toContain('Loading…');
   expect(await sent()).toEqual([{ kind: 'ready' }]);
@@ -32,7 +32,7 @@ test('while it waits, the page tells of the engine’s trouble, until there is s
   await close();
 });
 
-test('waiting has an end, after which the user can ask again', async () => {
+test('after 10 s without a response, the page says so and offers Try Again', async () => {
   const { page, sent, close } = await open({ clock: true });
   await page.clock.fastForward(10_500);
   await expect.poll(() => page.locator('main').textContent()).toContain('has not responded for 10 s');

@@ -28,7 +28,7 @@ function update(snapshot: PageSnapshot, names: readonly string[], seconds = 1): 
   };
 }
 
-test('an update changes what differs and leaves every other element what it was', async () => {
+test('an update changes only what differs, and reuses all other elements', async () => {
   const o = await open();
   await o.show(replication());
   await o.page.evaluate(() => {
@@ -101,7 +101,7 @@ test('when a focused button goes away, the focus goes to the selected node, in t
   }
 });
 
-test('what only reads can be done while something else runs', async () => {
+test('a read-only action can run while another action is in progress', async () => {
   const o = await open(NO_CONSOLE);
   await o.show(replication());
   await node(o, 'cache-6380').click();
@@ -122,7 +122,7 @@ test('an update that names a node we never saw makes the page ask for everything
   await close();
 });
 
-test('a view of the cluster that did not change is not sent again, and not lost', async () => {
+test('an update that omits an unchanged cluster view keeps the previous one', async () => {
   const { page, show, send, sent, close } = await open();
   await show(cluster());
   const after = withNode(cluster(), 'orders-7002', later).nodes.filter((n) => n.name === 'orders-7002');
@@ -150,7 +150,7 @@ test('a node that is no longer in the order is no longer shown', async () => {
   await close();
 });
 
-test('a change of state is announced, and not that the same trouble is a second older', async () => {
+test('a change of state is announced once, not again with every update', async () => {
   const { page, show, send, close } = await open();
   await show(replication());
   await page.evaluate(() => {

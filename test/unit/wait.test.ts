@@ -6,7 +6,7 @@ const PATIENT = { timeoutMs: 60_000, everyMs: 1 };
 const OVER = { timeoutMs: 0, everyMs: 1 };
 
 describe('poll', () => {
-  it('returns the first finding that is awaited', async () => {
+  it('returns the first result that meets the condition', async () => {
     let looks = 0;
     expect(
       await poll(
@@ -17,7 +17,7 @@ describe('poll', () => {
     ).toBe(3);
   });
 
-  it('looks once even without time, and returns what it found', async () => {
+  it('checks once even if the deadline has passed, and returns that result', async () => {
     let looks = 0;
     expect(
       await poll(

@@ -72,7 +72,9 @@ test('a file is not applied to a missing topology, nor to that of another file u
   expect(await succeed('apply', other.path, '--to', file.name, '--dry-run')).toContain('→ 5');
 });
 
-test('another shape is refused, and a copy gets it with all data', { tags: ['release'] }, async () => {
+test('apply refuses a change of shape, and --copy-to creates a copy in the new shape with all data', {
+  tags: ['release'],
+}, async () => {
   const wanted = await project.contents(file.name);
   const copy = (await fixture.spec('cluster', 'redis:8.0')).name;
   file.edit({ shape: 'cluster', masters: 2 });

@@ -32,7 +32,7 @@ test('a command that only reads ends at once: with Ctrl-C, or when its time is u
   });
 });
 
-test('Ctrl-C that npm has passed on, too, is no second one: a creation leaves nothing', async () => {
+test('two SIGINTs at once, as under npm, count as one Ctrl-C: the canceled creation leaves nothing', async () => {
   const { name, firstPort } = await fixture.spec('cluster', 'redis:8.0');
   const options = ['--image', 'redis:8.0', '--shape', 'cluster', '--port', `${firstPort}`];
   const creation = start('--verbose', 'up', name, ...options);

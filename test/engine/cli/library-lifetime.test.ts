@@ -112,7 +112,7 @@ test('a runner that handles Ctrl+C can still use the topology in its clean-up', 
   await isGone();
 });
 
-test('errors, steps and a cancellation cross to the test', async () => {
+test('the library passes errors, progress steps and a cancellation on to the calling process', async () => {
   const { nextLine, ended } = await program(
     SINGLE,
     `const { startTopology } = require('redis-topology-lab');

@@ -119,7 +119,7 @@ class Caller {
 }
 
 test.each(SHAPES.flatMap((options) => SEEDS.map((seed) => ({ ...options, seed }))))(
-  'in any order, a call does what it says or rejects: $shape, seed $seed',
+  'in a random sequence, each library call has its effect or rejects: $shape, seed $seed',
   { timeout: 400_000 },
   async ({ seed, ...options }) => {
     const redis = await startTopologyInProcess({ image: 'redis:8.0', ...options });

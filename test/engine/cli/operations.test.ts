@@ -43,7 +43,9 @@ test.each([
   expect(await cli(...example.split(' '), '--dry-run')).toMatchObject({ code: 0, stderr: '' });
 });
 
-test('the name of a node is enough, except for removing its topology', { tags: ['release'] }, async () => {
+test('commands accept a node’s name without its topology, but down refuses it', {
+  tags: ['release'],
+}, async () => {
   const replica = shop.nodes.find((one) => observedRole(one) === 'replica')?.name ?? '';
   const stopping = JSON.parse((await cli('stop', replica, '--dry-run', '--json')).stdout);
   expect(stopping).toEqual(await json('stop', replica, '--dry-run'));
@@ -77,7 +79,7 @@ test('a cluster fails over, moves slots, grows and shrinks', async () => {
   expect(await json('remove-node', added[0], '--yes')).toMatchObject({ removed: added });
 });
 
-test('to remove a master without choosing how is a failure', async () => {
+test('remove-node on a master without --strategy exits with 1 and changes nothing', async () => {
   const master = node(
     (await fixture.monitor.queryNodes(shop.id)) ?? shop,
     (n) => observedRole(n) === 'master',

@@ -10,7 +10,7 @@ const { fixture, create, put, replicated } = topologiesPerTest();
 const errorOf = async (...args: string[]): Promise<{ what: string; next: string; remedies: string[] }> =>
   JSON.parse((await cli(...args, '--json')).stdout).error;
 
-test('a restart that is refused at its second node names the first, and only a first refusal changes nothing', async () => {
+test('a restart that is refused at its second node says that the first was already restarted', async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1, persistence: 'none' });
   const [master, [replica = master]] = [headOf(t), replicasOf(t)];
   await put(master, 1);

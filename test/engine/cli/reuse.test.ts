@@ -148,7 +148,7 @@ test.for(LASTING)('after %s, the topology is replaced', { tags: ['release'] }, a
   expect(await stateOf(await run())).toEqual(fresh);
 });
 
-test('one that was changed while unused, or that a program is still connected to, is replaced', {
+test('a reusable topology is replaced if it was changed while unused, or a program is still connected', {
   tags: ['release'],
 }, async () => {
   const run = runsOf();
@@ -238,7 +238,7 @@ test('run --reuse leaves a topology that ls shows, and does not hand out one tha
   expect(await listed(name)).not.toHaveProperty('temporary');
 });
 
-test('the next run gets it back empty, until up makes it an ordinary topology', async () => {
+test('the next run gets a reusable topology back empty, until up makes it an ordinary topology', async () => {
   const run = runsOf();
   const first = await run();
   await send(first.nodes[0], 'SET a 1');
@@ -283,14 +283,16 @@ test('a read does not hide that a program has used it', { tags: ['release'] }, a
   expect((await run()).name).not.toBe(first.name);
 });
 
-test('down does not call it permanent', { tags: ['release'] }, async () => {
+test('down removes a reusable topology without saying that it becomes permanent', {
+  tags: ['release'],
+}, async () => {
   const first = await runsOf()();
   await first.remove();
   expect(await cli('down', first.name)).toMatchObject({ code: 0, stderr: '' });
 });
 
 test.for(['INCR jobs', 'GET job', 'EVAL return 0'])(
-  'one that a program has sent %s to while it was unused is replaced',
+  'a reusable topology is replaced if a program has sent it %s while it was unused',
   async (command) => {
     const run = runsOf();
     const first = await run();

@@ -148,7 +148,7 @@ test('a program that does not end in time is stopped, and its topology removed',
   expect(await fixture.leftovers(run.name)).toEqual([]);
 });
 
-test('what cannot be done is said in words that are true here, and the exit code tells', async () => {
+test('a missing image, program or engine, or a bad option, gets a command-line message and a failing exit code', async () => {
   const missing = await cli('run', '--image', 'redis:no-such-tag', '--', 'true');
   expect(missing.code).toBe(1);
   expect(missing.stderr).toMatch(
@@ -164,7 +164,9 @@ test('what cannot be done is said in words that are true here, and the exit code
   expect(nobody.stderr).toContain('Choose another engine with --engine');
 });
 
-test('a reader who leaves early does no harm', { tags: ['release'] }, async () => {
+test('a command whose standard output is closed early exits with 0 and prints no error', {
+  tags: ['release'],
+}, async () => {
   const run = start('ls', '--json');
   run.child.stdout?.destroy();
   await once(run.child, 'exit');

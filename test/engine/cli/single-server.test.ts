@@ -27,7 +27,7 @@ afterAll(async () => {
   await fixture.dispose();
 });
 
-test('it has the chosen password, which only “env” prints', { tags: ['release'] }, async () => {
+test('a single server has the chosen password, which only “env” prints', { tags: ['release'] }, async () => {
   expect(await succeed('env', name, '--format', 'dotenv')).toContain(`REDIS_PASSWORD='${PASSWORD}'\n`);
   expect(await up('another')).toMatchObject({
     code: 1,
@@ -64,7 +64,7 @@ test('“cli” passes on input, options and the exit code', { tags: ['release']
   });
 });
 
-test('its data is backed up, restored, exported and imported, and replaced only with --yes', async () => {
+test('a single server’s data is backed up, restored, exported and imported, and replaced only with --yes', async () => {
   await succeed('cli', name, 'SET', 'k', 'saved');
   const { id } = JSON.parse(await succeed('backup', name, '--json'));
   expect(JSON.parse(await succeed('backups', '--json'))).toContainEqual(
@@ -91,7 +91,7 @@ test('its data is backed up, restored, exported and imported, and replaced only 
   expect(await succeed('backups')).not.toContain(name);
 });
 
-test('its only copy is given up only with --accept-loss', async () => {
+test('a single server with data only in memory is stopped or restarted only with --accept-loss', async () => {
   await succeed('cli', name, 'SET', 'k', 'in memory');
   for (const action of ['stop', 'restart'])
     expect(await cli(action, name)).toMatchObject({
@@ -105,7 +105,9 @@ test('its only copy is given up only with --accept-loss', async () => {
   expect(await get()).not.toBe('in memory\n');
 });
 
-test('it is paused, killed and started, and “logs” and “verify” show it', { tags: ['release'] }, async () => {
+test('a single server can be paused, killed and started, and “logs” and “verify” reflect that', {
+  tags: ['release'],
+}, async () => {
   const node = `${name}-${firstPort}`;
   expect(await succeed('pause', name, 'master')).toBe(`Paused ${node}\n`);
   expect(await succeed('unpause', name)).toBe(`Unpaused ${node}\n`);

@@ -14,7 +14,7 @@ afterAll(async () => {
   await fixture.dispose();
 });
 
-test('a topology from a file: up, looked at, down, and what goes wrong in between', async () => {
+test('a topology from a file is created, inspected and removed, and a conflicting option is refused', async () => {
   const spec = await fixture.spec('sentinel', 'redis:8.0', { auth: 'password' });
   const { name } = spec;
   const file = join(folder, 'any.redis-topology.json');

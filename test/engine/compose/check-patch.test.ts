@@ -87,7 +87,7 @@ test('a patch of included, extended and env files is checked with all paths as t
   );
 });
 
-test('a new service, a subnet and another notation are changes that both see', async () => {
+test('a patch with a new service, a subnet and another notation passes the check against Compose', async () => {
   const patched = withA(
     'command: [run, it], networks: {default: {ipv4_address: 10.9.0.5}}, restart: always',
     '  b: {image: x, depends_on: [a]}\nnetworks: {default: {ipam: {config: [{subnet: 10.9.0.0/24}]}}}\n',
@@ -118,7 +118,7 @@ test.each([
     'services.b.command',
   ],
   ['a volume', '  b: {image: x, volumes: [data:/d]}\nvolumes: {data: {driver: "N"}}\n', 'volumes.data'],
-])('a change in %s that only Compose sees, or only we, stops the patch', async (_, rest, path) => {
+])('a patch is rejected if Compose and we disagree about a change in %s', async (_, rest, path) => {
   const project = (command: string, n: string) => withA(`command: ${command}`, rest.replace('N', n));
   const message = `Compose would not read the patched project as intended (${path})`;
   expect(await objection(project('old', '1'), project('new', '2'), project('new', '1'))).toBe(message);

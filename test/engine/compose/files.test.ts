@@ -51,7 +51,7 @@ test('only --write changes the files, and then the next start works', async () =
   });
 });
 
-test('files that are not as they were are left alone, and the result says why', {
+test('--write leaves files alone that were changed, are invalid or cannot be written, and says why', {
   tags: ['release'],
 }, async () => {
   const project = await repaired();

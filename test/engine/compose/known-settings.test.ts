@@ -79,7 +79,7 @@ function inWord(words: string[], at: number, change: (word: string, i: number) =
   return change(whole, Math.floor(at * whole.length)).split(' ');
 }
 
-test('of 200 damaged configurations, none that starts has an error, and at most a tenth of the others go unnoticed', {
+test('of 200 damaged configurations, none that starts gets an error, and at least nine in ten of the others do', {
   timeout: 300_000,
 }, () => {
   const random = randomNumbers(Number(process.env.DAMAGE_SEED ?? 1));

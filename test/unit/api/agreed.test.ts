@@ -13,7 +13,7 @@ test('a plan that was shown is carried out once, for the same input in any order
   expect(plans.take({ topology: 'b', slots: 1 })).toBe('other');
 });
 
-test('what was never answered is forgotten in the end', () => {
+test('the oldest unconfirmed plans are dropped when too many are pending', () => {
   const plans = new PendingPlans<number>();
   for (let i = 0; i < 100; i++) plans.store({ i }, i);
   expect(() => plans.take({ i: 0 })).toThrow();

@@ -68,7 +68,7 @@ test.each<[ToolName, object, object]>([
   ['failOver', { targetNode: 'n1' }, { node: 'n1' }],
   ['drill', { Node: 'n1', faultType: 'slow' }, { node: 'n1', fault: 'slow' }],
   ['reshard', { how: 'move', fromNode: 'n1' }, { how: 'move', from: ['n1'] }],
-])('%s does no more than was meant by %j', (name, given, meant) => {
+])('%s maps the misnamed arguments in %j to the intended ones', (name, given, meant) => {
   expect(parseToolInput(name, { topology: 'a', ...given })).toEqual({ topology: 'a', ...meant });
 });
 
@@ -80,7 +80,7 @@ test.each<[ToolName, object]>([
   expect(parseToolInput(name, { topology: 'a', ...extra })).toEqual({ topology: 'a' });
 });
 
-test('a known argument wins, and several findings do not become all', () => {
+test('a correctly named argument wins over a misnamed one, and a list of findings is refused', () => {
   expect(parseToolInput('repair', { topology: 'a', finding: 'b', findingId: 'c' }).finding).toBe('b');
   expect(() => parseToolInput('repair', { topology: 'a', findings: ['b', 'c'] })).toThrow(
     'there is no field “findings”; use “finding”, which takes one value',

@@ -54,7 +54,7 @@ test('a registry cannot pass off anything else under a digest', async () => {
   }
 });
 
-test('a registry cannot choose a folder by a digest that is none', async () => {
+test('a malformed digest that looks like a path is refused', async () => {
   served.set('manifests/8', JSON.stringify({ config: { digest: 'up/and/away' }, layers: [] }));
   served.set('blobs/up/and/away', '{}');
   await expect(describeImage(':8')).rejects.toThrow('not what it should be');

@@ -21,7 +21,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const dumpAt = (path: string) => readFileSync(join(path, 'dump.rdb'), 'utf8');
 
-test('a volume goes from container to container, and home when its container is removed', () => {
+test('a volume’s data moves from container to container, and survives the removal of its container', () => {
   const volumes = open();
   volumes.moveTo('data', place('two'), true);
   expect(dumpAt(place('two'))).toBe('keys');

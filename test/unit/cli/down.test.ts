@@ -13,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const file = join(folder, 'orders.redis-topology.json');
 writeFileSync(file, JSON.stringify({ shape: 'replication', image: 'redis:8' }));
 
-test('a file has the same mark in the editor, whatever its path contains', async () => {
+test('a file has the same URI hash on the command line and in the editor, whatever its path contains', async () => {
   const odd = join(folder, 'a@b+c=(d) é,[1]', 'orders.redis-topology.json');
   mkdirSync(dirname(odd));
   copyFileSync(file, odd);

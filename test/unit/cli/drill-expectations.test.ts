@@ -32,7 +32,7 @@ const drill = (felt: ClientImpact[], trouble?: string): DrillReport => ({
 const failures = (report: DrillReport, limits: Parameters<typeof drillExpectationsOf>[1]) =>
   drillExpectationsOf(report, limits).map(({ failure }) => failure);
 
-test('a drill is judged by what any client noticed', () => {
+test('a drill’s limits apply to the longest wait and the losses of any client', () => {
   const report = drill([impact(900, 0), impact(4000, 2)]);
   expect(failures(report, { maxOutage: 4000, maxLost: 2 })).toEqual([undefined, undefined, undefined]);
   expect(failures(report, { maxOutage: 3999, maxLost: 1 })).toEqual([

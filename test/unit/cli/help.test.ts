@@ -42,7 +42,7 @@ test.each([
     /choices are kill, freeze, disconnect, partition, restart, maxmemory, busy, slow, save-error, flaky, machine\./,
   ],
   ['restore shop', /missing required argument 'backup'\nFor example: redis-topology-lab restore /],
-])('“%s” is answered with what works', async (line, answer) => {
+])('the mistaken command “%s” gets a suggestion that works', async (line, answer) => {
   expect(await answerTo(line)).toMatch(answer);
 });
 

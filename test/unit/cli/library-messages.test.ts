@@ -2,7 +2,7 @@ import { serialize } from 'node:v8';
 import { expect, test } from 'vitest';
 import { deepClone } from '../../../src/cli/library/messages';
 
-test('an option that refers to itself becomes one that is merely wrong', () => {
+test('a circular reference in an option is replaced with an empty object', () => {
   const loop: Record<string, unknown> = {};
   loop.self = loop;
   expect(deepClone({ extraConfig: loop })).toEqual({ extraConfig: { self: {} } });

@@ -26,7 +26,7 @@ test('a log file that cannot be written is reported once, and the log goes on', 
   expect(said).toEqual(['first', expect.stringMatching(/TOPOLOGY_LAB_LOG_FILE .*ENOENT/), 'second']);
 });
 
-test('the command line says so without --verbose', async () => {
+test('the command line reports an unwritable log file once, even without --verbose', async () => {
   const env = { ...process.env, TOPOLOGY_LAB_LOG_FILE: folder };
   const args = ['dist/command-line.js', 'ls', '--engine', `unix://${join(folder, 'no-engine.sock')}`];
   const { stderr } = await tryRun(process.execPath, args, { cwd: projectDir, env, timeoutMs: 30_000 });

@@ -130,7 +130,7 @@ test.each([
   ['cli --node shop-6379 get a', 'shop-6379> get a'],
   ['cli --node sentinel-1 shop PING', 'sentinel-1> PING'],
   ['status app-redis-2-1', expect.stringMatching(/^✔ app: well/)],
-])('“%s” finds what it means', async (line, printed) => {
+])('“%s” resolves to the intended node or topology', async (line, printed) => {
   expect(await run(line)).toEqual([0, printed]);
 });
 
@@ -141,7 +141,7 @@ test.each([
   ['cli cluster --node shop-6379 INFO', 'There is no topology cluster'],
   ['down redis-2', 'is a node of app'],
   ['repair redis-2', 'is a node of app'],
-])('“%s” is not taken for something else', async (line, printed) => {
+])('“%s” fails with an explanation instead of guessing another target', async (line, printed) => {
   expect(await run(line)).toEqual([1, expect.stringContaining(printed)]);
 });
 

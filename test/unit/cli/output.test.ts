@@ -73,7 +73,7 @@ test('texts below the entry points name no command, menu or view of the editor',
   expect(found.filter((line) => !isTitle(line))).toEqual([]);
 });
 
-test('--verbose says each thing once in a phase, however long it goes on', () => {
+test('--verbose prints a repeated message only once in each phase', () => {
   const written: unknown[] = [];
   const spy = vi.spyOn(process.stderr, 'write').mockImplementation((words) => written.push(words) > 0);
   const out = new Output({ json: false, verbose: true });

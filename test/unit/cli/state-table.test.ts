@@ -18,11 +18,14 @@ test('every row has an outcome for every state', () => {
     expect(outcomes, row).toEqual(STATE_NAMES.map(() => expect.toBeOneOf([...OUTCOMES])));
 });
 
-test.each(STATE_NAMES)('one cell for each outcome of "%s" guards every change', (state) => {
-  const outcomeOf = (command: string) => OUTCOMES_OF.get(command)?.[STATE_NAMES.indexOf(state)];
-  const all = new Set([...OUTCOMES_OF.keys()].map(outcomeOf));
-  expect(MERGE_CELLS[state].map(outcomeOf).sort()).toEqual([...all].sort());
-});
+test.each(STATE_NAMES)(
+  'the cells that run before a merge cover each outcome of “%s” exactly once',
+  (state) => {
+    const outcomeOf = (command: string) => OUTCOMES_OF.get(command)?.[STATE_NAMES.indexOf(state)];
+    const all = new Set([...OUTCOMES_OF.keys()].map(outcomeOf));
+    expect(MERGE_CELLS[state].map(outcomeOf).sort()).toEqual([...all].sort());
+  },
+);
 
 test('every state is run by one test file', () => {
   const folder = join(projectDir, 'test', 'engine', 'cli', 'states');

@@ -102,7 +102,7 @@ test('forgotten sentinels are one problem, which fits 25 lines of 80 columns, an
   ).toEqual([]);
 });
 
-test('what would go well at the next start is left out only beside a fault', () => {
+test('status omits good news about the next start only if there is a fault', () => {
   expect(printed(withHole(), true, GOOD_START).join()).not.toContain('docker compose down');
   expect(printed(cluster(), true, GOOD_START)).toContain('  Addresses.');
 });

@@ -305,7 +305,7 @@ describe('addresses', () => {
     expect(withLines('extra_hosts: ["host.docker.internal:host-gateway"]').problems).toEqual([]);
   });
 
-  test('a service joins the network of its master, and stays on its own', () => {
+  test('a service joins the network of its master without leaving its own network', () => {
     const files = {
       'compose.yaml': `${compose('    networks: [back]', service('r1', FOLLOWS))}networks:\n  back:\n`,
     };
@@ -597,11 +597,14 @@ describe('settings', () => {
     ['a shell under an init', 8, 'sh', 'init: true', true],
     ['an init', 7, 'docker-init', 'init: true', false],
     ['no process', 1, undefined, '', false],
-  ])('a server whose parent is %s is killed unsaved, or not', (_, processId, parent, more, loses) => {
-    const files = { 'compose.yaml': yaml(data('master', 'command: sh -c "echo hi; redis-server"', more)) };
-    const { problems } = nextStart(files, { master: { role: 'master', processId, parent } });
-    expect(problems.map(({ losesData }) => losesData)).toEqual(loses ? [true] : []);
-  });
+  ])(
+    'a server whose parent is %s is reported to lose data at a stop only if that is a shell',
+    (_, processId, parent, more, loses) => {
+      const files = { 'compose.yaml': yaml(data('master', 'command: sh -c "echo hi; redis-server"', more)) };
+      const { problems } = nextStart(files, { master: { role: 'master', processId, parent } });
+      expect(problems.map(({ losesData }) => losesData)).toEqual(loses ? [true] : []);
+    },
+  );
 
   test('a sentinel does not keep its copy in a mounted /tmp', () => {
     const sentinel = service(
@@ -751,7 +754,7 @@ describe('what is not known is not claimed', () => {
     expect([problemsOf(next), said(next.notChecked)]).toEqual([[], [gap]]);
   });
 
-  test('a copied file that the Dockerfile goes on to edit by a pattern', () => {
+  test('a copied file that the Dockerfile then edits through a wildcard is reported as not checked', () => {
     const files = {
       'compose.yaml': withReplica('build: .', 'command: redis-server /etc/r.conf'),
       Dockerfile: 'FROM redis\nCOPY r.conf /etc/\nRUN sed -i s/localhost/master/ /etc/*.conf\n',
@@ -764,7 +767,7 @@ describe('what is not known is not claimed', () => {
     ]);
   });
 
-  test('a variable that the user’s shell had set', () => {
+  test('what depends on a variable that the user’s shell had set at the start is reported as not checked', () => {
     const files = { 'compose.yaml': withReplica('command: --replicaof ${HOST:-localhost} 6379') };
     const next = nextStart(files, PAIR, { createdWith: { HOST: 'master' } });
     expect([next.problems, next.patch, said(next.notChecked)]).toEqual([

@@ -39,7 +39,7 @@ describe('a running server that contradicts our reading', () => {
     expect(next).toMatchObject({ problems: [], patch: undefined });
   });
 
-  test('need not say so for a working login to stay', () => {
+  test('is not needed for a working login to stay: with the master’s settings unknown, nothing is patched', () => {
     const silent: Running = { role: 'master', evidence: { config: undefined, access: undefined } };
     const next = nextStart(withLogin, { master: silent, r1: loggedIn('x') });
     expect(next).toMatchObject({ problems: [], patch: undefined });

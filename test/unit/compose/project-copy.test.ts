@@ -4,7 +4,9 @@ import { withScratchProject } from '../../../src/compose/projects/check-patch';
 import { silentLog } from '../../../src/core/model/log';
 import { Folder } from './lint/folder';
 
-test('a resolved path leads back from a temporary folder behind a link', { tags: ['posix'] }, async () => {
+test('a resolved path in the scratch copy maps back to the project, even if the temporary folder is a symlink', {
+  tags: ['posix'],
+}, async () => {
   const folder = new Folder({ 'real/keep': '' });
   symlinkSync('real', folder.at('link'));
   vi.stubEnv('TMPDIR', folder.at('link'));

@@ -69,7 +69,7 @@ async function writeUnseen(master: NodeSnapshot, kilobytes: number): Promise<voi
 const ORDER = 'The lowest replica-priority wins, then the greatest offset, then the smallest run id.';
 
 onServers('redis:8.8', (image) => {
-  test('a resynchronization is partial or full, with its bytes and the reason', async () => {
+  test('the activity says whether a resynchronization was partial or full, with its size and the reason', async () => {
     const { master, replicas } = await watch('replication', image, { replicas: 2 });
     const [one, other] = replicas;
     const again = ({ name }: NodeSnapshot): string => `^${name} is connected to ${master.name} again: `;
@@ -119,7 +119,7 @@ onServers('redis:8.8', (image) => {
     await told(`${master.name} served resynchronizations: 0 full, 1 partial`);
   });
 
-  test('sentinels: SDOWN, ODOWN, the votes, and a replica that wins by its priority', async () => {
+  test('sentinels: the activity shows SDOWN, ODOWN, the votes, and that a replica won by its priority', async () => {
     const { master, replicas } = await watch('sentinel', image, quickFailover(2000));
     const [other, best] = replicas;
     await fixture.run(best, 'CONFIG', 'SET', 'replica-priority', '10');
@@ -209,7 +209,7 @@ onServers('redis:8.8', (image) => {
     );
   });
 
-  test('cluster: an election without a majority, and the next with its votes and rank', async () => {
+  test('cluster: the activity explains an election without a majority, and the votes and rank of the next', async () => {
     const { master, replicas } = await watch('cluster', image, { nodeTimeoutMs: 2000 });
     const [replica] = replicas;
     const voter = node(t, (n) => observedRole(n) === 'master' && n !== master);

@@ -127,7 +127,7 @@ onServers('redis:7.0', (image) => {
   });
 });
 
-test('what the engine and the sentinels tell is there at once', async () => {
+test('events from the engine and the sentinels appear in the activity at once', async () => {
   const t = await fixture.create(await fixture.spec('sentinel', 'redis:7.0'));
   await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
   await sentinelsAreHeard(t);

@@ -47,13 +47,15 @@ const rowOf = async (id: string) => {
 /** Podman lists images with their registry. */
 const listedImage = (): string => (lab.onPodman ? `docker.io/library/${IMAGE}` : IMAGE);
 
-test('the engine says what it is', async () => {
+test('a ping returns the engine’s version and operating system', async () => {
   const { version, os } = await pingEngine(lab.engine);
   expect(version).toMatch(/^\d+\.\d+/);
   expect(os).toBe('linux');
 });
 
-test('a container from a copy of a node is no node', { tags: ['docker'] }, async () => {
+test('a container from a committed image of a node is not listed as a node, despite its labels', {
+  tags: ['docker'],
+}, async () => {
   const { docker } = lab.engine;
   const node = await lab.container('node');
   const image = lab.name('image');
@@ -70,7 +72,7 @@ test('a container from a copy of a node is no node', { tags: ['docker'] }, async
   }
 });
 
-test('a container may have at most so many processes, where the engine can see to it', async () => {
+test('a container with a process limit can be created and run', async () => {
   const id = await lab.container('few', ['exit 0'], { limits: { PidsLimit: 256 } });
   await startContainer(lab.engine, id);
   await expect.poll(async () => (await rowOf(id)).facts.state).toBe('exited');
@@ -145,7 +147,7 @@ test('the list is read whatever the labels say', async () => {
   expect(Math.abs((await rowOf(sound)).createdAt - Date.now())).toBeLessThan(60_000);
 });
 
-test('a name that is taken is a failure, an abort while creating leaves nothing', async () => {
+test('creating a container fails if its name is taken, and leaves nothing if it is aborted', async () => {
   await lab.container('twin');
   const failure: unknown = await lab.container('twin').catch((e: unknown) => e);
   expect(failure).toBeInstanceOf(Failure);
@@ -224,7 +226,7 @@ test('a log is followed to the end of the container', async () => {
   expect(ended).toBe(1);
 });
 
-test('following a log ends with the signal', async () => {
+test('following a log ends when its signal is aborted', async () => {
   const id = await lab.container('endless', ['while :; do echo x; sleep 0.1; done']);
   await startContainer(lab.engine, id);
   const controller = new AbortController();
@@ -240,7 +242,7 @@ test('following a log ends with the signal', async () => {
   expect(ended).toBe(1);
 });
 
-test('a server is stopped although its entry point did not hear that it should end', async () => {
+test('a server is stopped cleanly although its entry point missed the first SIGTERM', async () => {
   const script = 'sleep 1; trap "exit 3" TERM; while :; do sleep 0.1; done';
   const id = await lab.container('deaf', [script]);
   await startContainer(lab.engine, id);
@@ -248,7 +250,7 @@ test('a server is stopped although its entry point did not hear that it should e
   expect((await inspectContainer(lab.engine, id)).State.ExitCode).toBe(3);
 });
 
-test('what an init has started ends when the container is asked to', async () => {
+test('stopping a container sends SIGTERM through its init process to the program', async () => {
   const id = await lab.container('init', ['trap "exit 3" TERM; while :; do sleep 0.1; done'], {
     image: 'valkey/valkey:9.1',
     entrypoint: ['tini', '--', 'sh', '-c'],
@@ -289,7 +291,7 @@ test('an abort while the engine makes a container leaves no volume either', asyn
   expect((await listTopologyVolumes(engine)).map(({ name }) => name)).not.toContain(volume.name);
 });
 
-test('published ports are taken, also by a container that is stopped', async () => {
+test('a published port counts as taken, even if its container is stopped', async () => {
   const port = 23_971;
   expect(await isHostPortFree(port)).toBe(true);
   const id = await lab.container('port', ['sleep 600'], { publish: [{ port, hostIp: '127.0.0.1' }] });
@@ -316,7 +318,7 @@ test('published ports are taken, also by a container that is stopped', async () 
   expect(await isHostPortFree(port)).toBe(false);
 });
 
-test('images are known, looked at, and a pull that cannot be done says why', async () => {
+test('local images are listed and inspected, and a failed pull gives the reason', async () => {
   const { engine } = lab;
   expect(await listLocalImages(engine)).toContain(listedImage());
   expect(await hasImage(engine, IMAGE)).toBe(true);

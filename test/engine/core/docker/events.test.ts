@@ -34,7 +34,7 @@ async function proxy() {
   return { wire, engine: connectEngine({ id: 'p', name: 'p', host, source: 'setting' }) };
 }
 
-test('events come, are missed by nobody while the connection is broken, and end with dispose', async () => {
+test('the watch delivers engine events, loses none while the connection is broken, and ends on dispose', async () => {
   const { wire, engine } = await proxy();
   const events: EngineEvent[] = [];
   let connected = 0;
@@ -109,7 +109,7 @@ test('disposing while it connects is safe', async () => {
   await wire.refuse();
 });
 
-test('an engine that falls silent is given up, with what waits for it, and is found again', async () => {
+test('when an engine stops responding, pending calls fail, and the watch reconnects once it is back', async () => {
   const { wire, engine } = await proxy();
   let connected = 0;
   const troubles: unknown[] = [];

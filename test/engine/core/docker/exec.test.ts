@@ -45,13 +45,13 @@ test('exit code and both outputs come back', async () => {
   expect(much.stdout.length).toBe(5_000_000);
 });
 
-test('a program that is missing is a result with the words of the engine', async () => {
+test('an exec of a missing program returns an exit code and the engine’s error message', async () => {
   const said = await execInContainer(lab.engine, id, ['no-such-program']);
   expect([126, 127]).toContain(said.exitCode);
   expect(said.stderr).toContain('executable file not found');
 });
 
-test('a program that does not end is given up; an abort is Cancelled', async () => {
+test('an exec fails when it times out, and rejects with Cancelled when it is aborted', async () => {
   const failure: unknown = await execInContainer(lab.engine, id, ['sleep', '5'], { timeoutMs: 300 }).catch(
     (e: unknown) => e,
   );
@@ -133,7 +133,7 @@ test('a tunnel by bash, where there is no nc, notices the end of either side', a
   await expect.poll(clients, { timeout: 10_000 }).toBe(1);
 });
 
-test('a stream of a missing program is an error with the words of the engine', async () => {
+test('a stream to a missing program fails with the engine’s error message', async () => {
   const stream = await openExec(lab.engine, id, ['no-such-program']);
   stream.resume();
   const error = await new Promise<Error>((resolve) => stream.once('error', resolve));
@@ -143,7 +143,7 @@ test('a stream of a missing program is an error with the words of the engine', a
   });
 });
 
-test('closing the writing side lets the program answer to the end', async () => {
+test('after its input is closed, the program’s whole output still arrives', async () => {
   const stream = await openExec(lab.engine, id, ['sh', '-c', 'wc -c; echo words >&2']);
   stream.end(Buffer.alloc(300_000));
   let said = '';

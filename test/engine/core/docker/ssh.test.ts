@@ -59,7 +59,7 @@ async function openTunnels(engine: Engine): Promise<Duplex[]> {
   return tunnels;
 }
 
-test('everything goes over one login', async () => {
+test('API calls, file transfers, execs and tunnels share one ssh login', async () => {
   const engine = connectEngine(endpointOver(sshd.port));
   expect(engine).toMatchObject({ portHost: SSH_ALIAS, local: false });
   await pingEngine(engine);
@@ -101,7 +101,7 @@ test('a cluster of twelve nodes is created, watched and failed over through one 
   await fixture.dispose();
 });
 
-test('where sshd forwards nothing, connections are programs over there, of which few begin at once', {
+test('if sshd forbids forwarding, connections use separate logins, few enough at once for MaxStartups', {
   tags: ['release'],
 }, async () => {
   const strict = await Sshd.start('AllowStreamLocalForwarding no\nMaxStartups 6\n');
@@ -117,7 +117,7 @@ test('where sshd forwards nothing, connections are programs over there, of which
   for (const tunnel of tunnels) tunnel.destroy();
 });
 
-test('a login that the user shares already is used: there may be no other way in', {
+test('the user’s existing ssh master connection is reused instead of a new login', {
   tags: ['release'],
 }, async () => {
   const before = sshd.logins;
@@ -131,7 +131,7 @@ test('a login that the user shares already is used: there may be no other way in
   theirs.kill();
 });
 
-test('what ssh says is the reason', async () => {
+test('a failed connection gives ssh’s error message as the reason', async () => {
   const nowhere = connectEngine({ id: 'n', name: 'n', host: 'ssh://nowhere.invalid', source: 'setting' });
   const failure: unknown = await pingEngine(nowhere).catch((e: unknown) => e);
   expect(failure).toMatchObject({
@@ -142,7 +142,7 @@ test('what ssh says is the reason', async () => {
   nowhere.dispose();
 });
 
-test('when the connection breaks everything on it ends, and the engine is used again by itself', {
+test('when the ssh connection breaks, all its tunnels close, and the engine is reconnected automatically', {
   tags: ['release'],
 }, async () => {
   const monitor = createMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });

@@ -53,7 +53,7 @@ function failOverAndStop(id: string, replica: string, atStep: string) {
   return { child, reached, over };
 }
 
-test('who comes while an operation runs is told which, since when and where; faults go on', {
+test('a second operation is refused, naming the running one with its age and place; faults are still allowed', {
   tags: ['core'],
 }, async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.8', { replicas: 1 }));
@@ -104,7 +104,7 @@ test('a window that dies in the middle of an operation locks nobody out', async 
   await tearDownTopology(here, t, work());
 });
 
-test('who stood still in the middle of a failover while another took over does not go on with it', async () => {
+test('a process that was suspended during a failover gives up if another has taken over the lock', async () => {
   const t = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', { replicas: 2 }));
   const [a, b] = t.nodes.filter((n) => observedRole(n) === 'replica');
   // From here on nothing but the lock is between it and the switch.

@@ -96,16 +96,20 @@ test('a cluster node whose announced host name does not resolve is asked at its 
 test.each([
   ['closes the connection', (client: Socket) => client.end()],
   ['returns an error', (client: Socket) => client.write("-ERR unknown command 'INFO'\r\n")],
-])('what answers PING, but %s at INFO, is called a proxy', { tags: ['release'] }, async (_, refuse) => {
-  const address = await listen((client) =>
-    client.on('data', (data) => {
-      for (const [command] of String(data).matchAll(/PING|SETNAME|INFO/g))
-        if (command === 'INFO') refuse(client);
-        else client.write(command === 'PING' ? '+PONG\r\n' : '+OK\r\n');
-    }),
-  );
-  await expect(diagnoseAt(address)).rejects.toThrow('probably a proxy');
-});
+])(
+  'a server that answers PING, but %s at INFO, is reported as a probable proxy',
+  { tags: ['release'] },
+  async (_, refuse) => {
+    const address = await listen((client) =>
+      client.on('data', (data) => {
+        for (const [command] of String(data).matchAll(/PING|SETNAME|INFO/g))
+          if (command === 'INFO') refuse(client);
+          else client.write(command === 'PING' ? '+PONG\r\n' : '+OK\r\n');
+      }),
+    );
+    await expect(diagnoseAt(address)).rejects.toThrow('probably a proxy');
+  },
+);
 
 test('when the named master dies, the advice begins with starting it, and the next window finds its successor', async () => {
   const lines = ['requirepass s3cret', 'masterauth s3cret'];

@@ -289,7 +289,7 @@ test('sentinels send a client to the master’s container, until all nodes annou
   expect(await works(client)).toBe(true);
 }, 180_000);
 
-test('a master that has no published port, or listens only inside its container, has no clients', async () => {
+test('a master without a published port, or bound to loopback, is reported as unreachable for clients', async () => {
   const client = { shape: 'replication', port: 6379 };
   await start([{ name: 'main' }]);
   expect(await works(client)).toBe(false);
@@ -447,7 +447,7 @@ test('a cluster that was created at 127.0.0.1 is cured for each place, and says 
   expect(await answersOf(id)).toEqual(['yes', 'yes', 'unknown']);
 }, 180_000);
 
-test('Valkey is cured without its bus, also if its settings for clients are wrong', async () => {
+test('the advice lets clients reach Valkey without publishing its bus, even if its client settings are wrong', async () => {
   const servers = [0, 1, 2].map((i) => ({
     name: `node${i}`,
     image: VALKEY,

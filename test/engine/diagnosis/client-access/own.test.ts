@@ -5,7 +5,7 @@ import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
 
 const { fixture, create } = topologiesPerTest();
 
-test('a cluster that sends clients to a name which leads nowhere is healthy, but has no clients', {
+test('a cluster that redirects to an unresolvable name is healthy, but reported as unreachable for clients', {
   tags: ['core'],
 }, async () => {
   const { name, nodes } = await create('cluster', 'redis:8.8', { replicas: 0 });

@@ -118,7 +118,7 @@ async function sixInACluster(): Promise<void> {
   });
 }
 
-test('the three that follow each other by address, and the sentinels in the host’s network, are one topology', () => {
+test('three servers that replicate by IP address and the sentinels on the host network form one topology', () => {
   const topology = hand.of('master');
   expect(hand.inShort(topology)).toEqual([
     'master master',
@@ -147,7 +147,7 @@ test('the three that follow each other by address, and the sentinels in the host
   );
 });
 
-test('the six of the other network are a cluster, each replica with its master, holes and all', () => {
+test('six nodes on another network form a cluster with the right shards, despite unassigned slots', () => {
   const topology = hand.of('7000');
   expect(topology.shape).toBe('cluster');
   expect(hand.inShort(topology)).toEqual([
@@ -163,7 +163,7 @@ test('the six of the other network are a cluster, each replica with its master, 
   expect(first?.answer.kind === 'data' && first.answer.cluster?.slotsAssigned).toBe(5137);
 });
 
-test('another window makes the same of it', async () => {
+test('another window discovers the same topologies, with the same ids and names', async () => {
   const other = hand.newLab();
   await whole(other);
   const ids = (monitor = hand.monitor) =>
@@ -171,7 +171,7 @@ test('another window makes the same of it', async () => {
   expect(ids(other)).toEqual(ids());
 });
 
-test('nothing was written, and nothing configured', async () => {
+test('discovery writes no key and changes no configuration', async () => {
   for (const [name, port] of [
     ['master', '6379'],
     ['7000', '7000'],
@@ -184,7 +184,7 @@ test('nothing was written, and nothing configured', async () => {
   }
 });
 
-test('one connection per node', async () => {
+test('a monitor opens only one connection to each node', async () => {
   const other = hand.newLab();
   await whole(other);
   // Other labs may be at work on this engine: what counts are this process's own sockets, for two labs here.

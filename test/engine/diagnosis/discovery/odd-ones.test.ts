@@ -122,7 +122,7 @@ afterAll(() => hand.dispose(), 60_000);
 const alone = (name: string, state = 'master') =>
   expect(hand.inShort(hand.of(name))).toEqual([`${name} ${state}`]);
 
-test('a Compose project has its own name, and its service names lead somewhere', {
+test('a Compose project’s topology has the project’s name, and service names are matched to its nodes', {
   tags: ['prefer-docker'],
 }, () => {
   const topology = hand.of('web-copy-1');
@@ -132,7 +132,9 @@ test('a Compose project has its own name, and its service names lead somewhere',
   expect(hand.node('web-cache-1').addresses).toContain('cache:6379');
 });
 
-test('what is no server is not shown, and is asked once', { tags: ['prefer-docker'] }, async () => {
+test('a container that is not a Redis server is not shown, and is probed only once', {
+  tags: ['prefer-docker'],
+}, async () => {
   const isThere = () => hand.topologies().some((t) => t.nodes.some((n) => n.name === hand.name('no-server')));
   expect(isThere()).toBe(false);
   for (let i = 0; i < 3; i++) await monitor.refresh();
@@ -152,7 +154,9 @@ test('passwords are found in the file, the command and the environment', { tags:
   expect(JSON.stringify(monitor.store.topologies)).not.toMatch(/secret|a \\\\?"b/);
 });
 
-test('a password that stands nowhere is asked for, once', { tags: ['prefer-docker'] }, async () => {
+test('a password that cannot be found has to be entered once, and is stored for other windows', {
+  tags: ['prefer-docker'],
+}, async () => {
   alone('locked', 'auth');
   const id = hand.node('locked').id;
   await expect(enterPassword(monitor, [id], { password: 'wrong' }, work())).rejects.toMatchObject({
@@ -179,7 +183,7 @@ test('a password that was entered for one container is not told to the next one 
   }
 });
 
-test('a user who may do everything is found where the server was started; others are asked for by name', async () => {
+test('an admin user is found in the server’s start configuration, and another user can be entered by name', async () => {
   alone('users');
   const { id } = hand.node('users');
   const adm = ['--user', 'adm', '--pass', 'in sight', '--no-auth-warning'];
@@ -223,7 +227,7 @@ test('several servers in one container are nodes of their own', async () => {
   other.setViewing('test', undefined);
 });
 
-test('a second server in a container is found when the first speaks of it', async () => {
+test('a second server in a container is found once it replicates the first', async () => {
   const before = hand.node('open').id;
   monitor.setViewing('test', 'all');
   const second = ['redis-server', '--port', '6380', '--replicaof', '127.0.0.1', '6379'];
@@ -236,7 +240,7 @@ test('a second server in a container is found when the first speaks of it', asyn
   expect(hand.of('open').nodes[0]?.id).toBe(before);
 });
 
-test('what does not run is shown where it says whom it follows, and nowhere else', async () => {
+test('a container that is not running is shown only if its configuration names a known master', async () => {
   expect(hand.node('web-late-1').answer.kind).toBe('notRunning');
   expect(() => hand.of('stranger')).toThrow();
   await hand.docker('start', hand.name('web-late-1'));
@@ -246,7 +250,7 @@ test('what does not run is shown where it says whom it follows, and nowhere else
   expect(hand.of('web-late-1').id).toBe(hand.of('web-cache-1').id);
 });
 
-test('a master that is nowhere here is shown as that', () => {
+test('a master that is not on this engine is shown as absent', () => {
   const topology = hand.of('orphan');
   expect(hand.inShort(topology)).toEqual(['orphan replica', '10.255.255.1:6400 absent']);
   const ghost = topology.nodes[1];
@@ -286,7 +290,9 @@ test('an ignored container is not shown', async () => {
   expect(() => hand.of('shy')).toThrow();
 });
 
-test('a new one is seen by itself, and one that goes is gone', { tags: ['prefer-docker'] }, async () => {
+test('a new container appears without a refresh, and a removed one disappears', {
+  tags: ['prefer-docker'],
+}, async () => {
   monitor.setViewing('test', 'all');
   await hand.run('late', 'valkey/valkey:9.1');
   await hand.until('it is seen', async () => hand.inShort(hand.of('late'))[0] === 'late master', 5000);
@@ -300,7 +306,7 @@ test('a new one is seen by itself, and one that goes is gone', { tags: ['prefer-
   monitor.setViewing('test', undefined);
 });
 
-test('what others made is not removed here', async () => {
+test('removing a discovered topology is refused, and its container keeps running', async () => {
   await expect(removeTopology(monitor, hand.of('orphan').id, work())).rejects.toBeInstanceOf(Failure);
   await sleep(100);
   expect(await hand.docker('inspect', '-f', '{{.State.Running}}', hand.name('orphan'))).toBe('true');

@@ -61,7 +61,7 @@ test.each<[string, Partial<Startup>]>([
     'exec redis-server --replicaof $(getent hosts master) 6379',
     { follows: undefined, persistence: undefined },
   ],
-])('the start of sh -c %j', async (script, expected) => {
+])('the server’s startup settings are read from sh -c %j', async (script, expected) => {
   const folder = await hand.folder({
     'r.conf': 'replicaof master 6379\n',
     's.conf': `sentinel myid ${'c'.repeat(40)}\n`,

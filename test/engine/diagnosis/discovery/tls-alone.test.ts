@@ -98,7 +98,7 @@ async function told(name: string): Promise<ReadonlyMap<string, number>> {
   return new Map([...stats.matchAll(/cmdstat_([^:]+):calls=(\d+)/g)].map((m) => [m[1] ?? '', Number(m[2])]));
 }
 
-test('master and replica that want certificates are found, verified and handed over', async () => {
+test('a master and a replica with mutual TLS are discovered, fail over and pass Verify', async () => {
   const topology = hand.of('m');
   expect(hand.inShort(topology)).toEqual(['m master', 'r replica']);
   expect(topology.nodes.map((n) => [n.port, n.tls])).toEqual([
@@ -114,7 +114,7 @@ test('master and replica that want certificates are found, verified and handed o
   expect(checks.filter((check) => check.outcome !== 'passed')).toEqual([]);
 });
 
-test('its own redis-cli comes in with the files of its container', async () => {
+test('redis-cli connects over TLS with the certificate files in the server’s container', async () => {
   const node = hand.node('r');
   const entrance = { login: undefined, tls: monitor.discovery.tlsFilesOf(node) };
   const engine = await monitor.connect();
@@ -125,12 +125,12 @@ test('its own redis-cli comes in with the files of its container', async () => {
   expect(said.stdout).toContain('NOAUTH');
 });
 
-test('a certificate that vouches for itself is known by its file', () => {
+test('a server with a self-signed certificate is trusted through its certificate file', () => {
   expect(hand.inShort(hand.of('self'))).toEqual(['self master']);
   expect(hand.node('self').tls).toBe('server');
 });
 
-test('what cannot be trusted, or spoken to, is shown with the reason, and told nothing', async () => {
+test('a server with an untrusted certificate or unreadable key is shown with the reason, and gets no password', async () => {
   expect(hand.node('strange').answer).toMatchObject({ kind: 'unreachable', reason: 'trust' });
   expect(sentence('strange')).toMatch(
     /^TLS connection failed: TLS: .*(certificate|issuer).* tls-ca-cert-file/,
@@ -146,11 +146,11 @@ test('what cannot be trusted, or spoken to, is shown with the reason, and told n
     ]);
 });
 
-test('one of whose TLS nothing tells is found by its greeting', () => {
+test('a server whose configuration does not reveal TLS is recognized by its handshake', () => {
   expect(sentence('hidden')).toMatch(/^The configuration of .* does not name a CA certificate\. Add/);
 });
 
-test('a key that can be read again lets us in', async () => {
+test('a server is reached as soon as its key file is readable again', async () => {
   await hand.docker('exec', hand.name('keyless'), 'rm', '/dev/shm/gone.key');
   await hand.docker('exec', hand.name('keyless'), 'cp', '/tls/server.key', '/dev/shm/gone.key');
   monitor.setViewing('test', hand.of('keyless').id);

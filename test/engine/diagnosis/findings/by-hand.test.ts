@@ -52,7 +52,7 @@ afterAll(async () => {
   await hand.dispose();
 }, 60_000);
 
-test('a file that is mounted by itself cannot be saved', async () => {
+test('a sentinel.conf that is bind-mounted as a single file is reported as unwritable', async () => {
   const { id } = hand.of('master');
   const [found] = await watch.expect(id, ['unwritable-file']);
   expect(found?.nodes).toHaveLength(3);
@@ -69,7 +69,7 @@ test('a setting for a name that is not monitored is found in the file', async ()
   expect(named?.what.args.slice(1)).toEqual(['master', 'mymaster']);
 });
 
-test('nodes of different images under one name, and of different versions', async () => {
+test('different images under one tag, and mixed versions, are reported', async () => {
   const name = `${hand.prefix}-image`;
   await hand.docker('tag', 'redis:8.0', name);
   try {

@@ -178,7 +178,7 @@ describeRows<[Shape, number]>([
     expect(alarms).toEqual(expect.arrayContaining([...VIEWS]));
   });
 
-  test('a new exercise is starting, and its nodes are not drawn in pairs', async () => {
+  test('a new exercise is shown as starting, and its unconnected nodes are not drawn as shards', async () => {
     const { spec, views } = await prepare(shape, busyLoops);
     const id = await startExercise(app, spec, work());
     lab.adopt(id);

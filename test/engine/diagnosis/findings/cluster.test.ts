@@ -55,7 +55,9 @@ async function keyIn(slot: number, i: number): Promise<string> {
   }
 }
 
-test('open slots in every way', { timeout: 120_000 }, async () => {
+test('each combination of importing and migrating marks on a slot gets its own message', {
+  timeout: 120_000,
+}, async () => {
   const [a, b, c] = [at(0).name, at(2).name, at(4).name];
   await mark(2, 'IMPORTING', 0);
   expect(await sentence(['open-slots'])).toEqual([
@@ -102,7 +104,9 @@ test('clients need not reach the container’s address if redirections name anot
   expect((await gatherEvidence(hidden, undefined, round)).addressReachable).toBe(true);
 });
 
-test('several importing nodes with keys, which redis-cli gives up on', { tags: ['release'] }, async () => {
+test('several nodes that import a slot and hold its keys are an error, with a repair that closes the slot', {
+  tags: ['release'],
+}, async () => {
   const key = await keyIn(SLOT, 0);
   await mark(2, 'IMPORTING', 0);
   await mark(4, 'IMPORTING', 0);
@@ -117,7 +121,7 @@ test('several importing nodes with keys, which redis-cli gives up on', { tags: [
   await wellAgain();
 });
 
-test('slots that nobody owns, with a key in one, and what full coverage makes of it', {
+test('unassigned slots are reported with their keys, and as an outage only if full coverage is required', {
   tags: ['release'],
 }, async () => {
   const key = await keyIn(SLOT, 0);
@@ -138,7 +142,7 @@ test('slots that nobody owns, with a key in one, and what full coverage makes of
   await wellAgain();
 });
 
-test('an owner that gave up slots which all others still count as its own', {
+test('slots that their owner has dropped are reported as unassigned, although other nodes still list them', {
   tags: ['release'],
 }, async () => {
   await setEverywhere('cluster-require-full-coverage', 'no');
@@ -150,7 +154,7 @@ test('an owner that gave up slots which all others still count as its own', {
   await wellAgain();
 });
 
-test('a master without replica', async () => {
+test('a master without a replica is reported', async () => {
   await setEverywhere('cluster-allow-replica-migration', 'no');
   await say(3, 'REPLICATE', idOf(0));
   const [found] = await watch.expect(id, ['bare-master']);
@@ -159,7 +163,10 @@ test('a master without replica', async () => {
   await wellAgain();
 });
 
-test('a node that left the cluster', { tags: ['release'], timeout: 120_000 }, async () => {
+test('a node that has left the cluster is reported, with a repair that introduces it again', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await say(5, 'RESET', 'HARD');
   const found = await watch.expect(id, ['bare-master', 'leftovers', 'not-in-cluster'], 30_000);
   const stranger = found.find((f) => f.rule === 'not-in-cluster');
@@ -182,7 +189,7 @@ test('a node that left the cluster', { tags: ['release'], timeout: 120_000 }, as
   await wellAgain();
 });
 
-test('a node that is cut off from its network', {
+test('a node that is disconnected from its network is reported, with a repair that reconnects it', {
   tags: ['docker', 'release'],
   timeout: 120_000,
 }, async () => {
@@ -196,7 +203,10 @@ test('a node that is cut off from its network', {
   await wellAgain();
 });
 
-test('a master and its replica are away', { tags: ['release'], timeout: 120_000 }, async () => {
+test('a stopped master and replica are reported with a repair that starts the master, and Verify fails', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await docker('stop', '-t', '1', requireContainer(at(1)).name, requireContainer(at(0)).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
   const found = await watch.expect(id, ['owner-away', 'refuses-all'], 30_000);
@@ -226,7 +236,7 @@ test('a master and its replica are away', { tags: ['release'], timeout: 120_000 
   await wellAgain();
 });
 
-test('a master that was killed is what its successor lacks as a replica', async () => {
+test('after a failover, the new master is reported to lack a replica, and the repair starts the killed one', async () => {
   const dead = fixture.get(id).nodes.find((n) => observedRole(n) === 'master') as NodeSnapshot;
   await docker('kill', requireContainer(dead).name);
   const [found] = await watch.expect(id, ['bare-master'], 30_000);
@@ -235,7 +245,10 @@ test('a master that was killed is what its successor lacks as a replica', async 
   await wellAgain();
 }, 120_000);
 
-test('the majority of the masters is lost', { tags: ['release'], timeout: 120_000 }, async () => {
+test('losing the majority of the masters is reported, with a takeover as the repair', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const masters = fixture.get(id).nodes.filter((n) => observedRole(n) === 'master');
   const names = masters.slice(0, 2).map((n) => requireContainer(n).name);
   await docker('kill', ...names);
@@ -252,7 +265,9 @@ test('the majority of the masters is lost', { tags: ['release'], timeout: 120_00
   await wellAgain();
 });
 
-test('a node that is gone for good', { tags: ['release'] }, async () => {
+test('a node that was removed with its volume is reported, with a repair that makes the others forget it', {
+  tags: ['release'],
+}, async () => {
   const replica = fixture.get(id).nodes.find((n) => observedRole(n) === 'replica');
   await docker('rm', '-f', replica?.container?.name ?? '');
   await docker('volume', 'rm', replica?.container?.volumeName ?? '');

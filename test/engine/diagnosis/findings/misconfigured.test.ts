@@ -49,14 +49,16 @@ async function expectCause(rule: string, sentence: string): Promise<void> {
   });
 }
 
-test('a master that listens on its loopback address', async () => {
+test('a master that listens only on loopback is reported as the cause', async () => {
   await service('master', `${SERVER} --bind 127.0.0.1 -::1`);
   await service('replica', `${SERVER} --replicaof master 6379`);
   await expectCause('loopback-only', 'of master');
   await watch.expect(hand.of('master').id, ['loopback-only']);
 });
 
-test('a master that listens on another of its networks', { tags: ['release'] }, async () => {
+test('a failed synchronization is traced to a master that does not listen on the shared network', {
+  tags: ['release'],
+}, async () => {
   await service('master', `${SERVER} --bind 127.0.0.1`);
   await hand.docker('network', 'connect', await hand.network('other'), hand.name('master'));
   const format = `{{(index .NetworkSettings.Networks "${hand.name('other')}").IPAddress}}`;
@@ -66,14 +68,16 @@ test('a master that listens on another of its networks', { tags: ['release'] }, 
   await expectCause('sync-fails', `does not listen on the shared network (bind ${bind})`);
 });
 
-test('cluster nodes that announce a bus port on which nothing listens', { tags: ['release'] }, async () => {
+test('cluster nodes that announce a bus port on which nothing listens are reported', {
+  tags: ['release'],
+}, async () => {
   for (const name of ['master', 'second', 'third'])
     await service(name, `${SERVER} --cluster-enabled yes --cluster-announce-bus-port 7001`);
   await expectCause('bus-unreachable', ':7001 (cluster-announce-bus-port)');
   await watch.expect(hand.of('master').id, ['bus-unreachable']);
 });
 
-test('a sentinel that renames a command, and one with a password of its own', {
+test('a command that only a sentinel renames, and a sentinel with its own password, are each reported', {
   tags: ['release'],
 }, async () => {
   await service('master', SERVER);
@@ -90,13 +94,13 @@ test('a sentinel that renames a command, and one with a password of its own', {
   );
 });
 
-test('a master that lets nobody in', { tags: ['release'] }, async () => {
+test('a master whose only user is turned off is reported as the cause', { tags: ['release'] }, async () => {
   await service('master', `${SERVER} --user default off`);
   await service('replica', `${SERVER} --replicaof master 6379`);
   await expectCause('no-user', 'of master has “user default off”');
 });
 
-test('a replica that would reject writes after a failover', { tags: ['release'] }, async () => {
+test('a replica that would reject writes after a failover is reported', { tags: ['release'] }, async () => {
   await service('master', SERVER);
   await service('replica', `${SERVER} --replicaof master 6379 --min-replicas-to-write 1`);
   await linked('replica');
@@ -106,7 +110,7 @@ test('a replica that would reject writes after a failover', { tags: ['release'] 
   expect(await hand.cli('replica', 'SET', 'key', 'value')).toContain('NOREPLICAS');
 });
 
-test('a master that a client made a replica', { tags: ['release'] }, async () => {
+test('a master that a client has made a replica is reported as demoted', { tags: ['release'] }, async () => {
   await service('master', SERVER);
   await service('replica', `${SERVER} --replicaof master 6379`);
   await linked('replica');
@@ -115,7 +119,7 @@ test('a master that a client made a replica', { tags: ['release'] }, async () =>
   await watch.expect(hand.of('master').id, ['demoted-master']);
 });
 
-test('replicas that cannot start or synchronize, each for its own reason', {
+test('each replica that cannot start or synchronize is reported with its own cause', {
   tags: ['release'],
 }, async () => {
   const follow = '--replicaof master 6379';
@@ -130,7 +134,9 @@ test('replicas that cannot start or synchronize, each for its own reason', {
   await expectCause('not-listening', 'waiting accepts no connections: Waiting for the vault');
 });
 
-test('sentinels that could not fail over', { tags: ['release'] }, async () => {
+test('each obstacle to a Sentinel failover is reported: no replica, host names, disabled commands, a wrong port', {
+  tags: ['release'],
+}, async () => {
   await service('master', SERVER);
   await sentinel('s1', 'resolve-hostnames yes', 'announce-hostnames yes', 'monitor main master 6379 1');
   await expectCause('no-replica', 'master has no replica');
@@ -146,7 +152,9 @@ test('sentinels that could not fail over', { tags: ['release'] }, async () => {
   await expectCause('unresolved-name', 's1 cannot resolve the host name “master”');
 });
 
-test('a sentinel that monitors the replica', { tags: ['release'] }, async () => {
+test('a sentinel that monitors the replica instead of the master is reported', {
+  tags: ['release'],
+}, async () => {
   await service('master', SERVER);
   await service('replica', `${SERVER} --replicaof master 6379`);
   await linked('replica');
@@ -154,7 +162,9 @@ test('a sentinel that monitors the replica', { tags: ['release'] }, async () => 
   await expectCause('monitors-replica', 'to the replica replica, but the master is master');
 });
 
-test('a cluster that could neither fail over nor redirect clients', { tags: ['release'] }, async () => {
+test('settings that keep a cluster from failing over or redirecting clients are each reported', {
+  tags: ['release'],
+}, async () => {
   await service('master', `${SERVER} --cluster-enabled yes --cluster-preferred-endpoint-type hostname`);
   await service('replica', `${SERVER} --cluster-enabled yes --cluster-replica-no-failover yes`);
   const accepted = (name: string, ...command: string[]): Promise<void> =>

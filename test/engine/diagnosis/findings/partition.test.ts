@@ -20,7 +20,7 @@ afterAll(async () => {
 
 const masterOf = (topology: TopologySnapshot): NodeSnapshot => node(topology, (n) => n.intended === 'master');
 
-test('a partitioned cluster master is one finding, and its suspicions are no failover', async () => {
+test('a partitioned cluster master is one finding, and its view of the others as failed is not shown as a failover', async () => {
   const topology = await fixture.create(await fixture.spec('cluster', 'redis:7.0', { nodeTimeoutMs: 3000 }));
   const { id, name } = topology;
   const old = masterOf(topology);

@@ -36,7 +36,7 @@ const local = (node: NodeSnapshot, ...args: string[]) =>
 const cutReplicas = () => fixture.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
 const wellAgain = () => watch.expect(id, [], 30_000);
 
-test('a paused replica', async () => {
+test('a paused replica is reported, with a repair that unpauses it', async () => {
   await docker('pause', requireContainer(two).name);
   await fixture.see(id, 'paused', 5000, (t) => t.nodes[2]?.container?.state === 'paused');
   const [found] = await watch.expect(id, ['paused']);
@@ -46,7 +46,9 @@ test('a paused replica', async () => {
   await wellAgain();
 });
 
-test('a server that computes without end', { tags: ['release'] }, async () => {
+test('a server in an endless script is reported as hanging, with its CPU use', {
+  tags: ['release'],
+}, async () => {
   // Without a threshold it does not even say BUSY, and listens to nobody until it is killed.
   await set(two, 'busy-reply-threshold', '0');
   void local(two, 'EVAL', 'while true do end', '0').catch(() => 'it is killed below');
@@ -63,13 +65,15 @@ test('a server that computes without end', { tags: ['release'] }, async () => {
   await wellAgain();
 });
 
-test('a replica that takes writes', { tags: ['release'] }, async () => {
+test('a writable replica is reported', { tags: ['release'] }, async () => {
   await set(one, 'replica-read-only', 'no');
   await watch.expect(id, ['writable-replica']);
   await set(one, 'replica-read-only', 'yes');
 });
 
-test('the watch tells of it by itself, and that it is over', { tags: ['release'] }, async () => {
+test('the background diagnosis notifies listeners when a finding appears and when it ends', {
+  tags: ['release'],
+}, async () => {
   const heard: string[] = [];
   const end = watch.diagnostics.onChange((changed) => heard.push(changed));
   fixture.monitor.setViewing('test', id);
@@ -86,28 +90,30 @@ test('the watch tells of it by itself, and that it is over', { tags: ['release']
   expect(new Set(heard)).toEqual(new Set([id]));
 });
 
-test('a replica of a replica', { tags: ['release'] }, async () => {
+test('a replica of a replica is reported, with a repair that points it to the master', {
+  tags: ['release'],
+}, async () => {
   await follow(two, one.container?.ip, one.port);
   const [found] = await watch.expect(id, ['chained-replica']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
 });
 
-test('a replica of itself', { tags: ['release'] }, async () => {
+test('a node that replicates itself is reported', { tags: ['release'] }, async () => {
   await follow(two, two.container?.ip, two.port);
   await watch.expect(id, ['link-to-itself']);
 });
 
-test('the right address and a wrong port', { tags: ['release'] }, async () => {
+test('a replica with its master’s address but a wrong port is reported', { tags: ['release'] }, async () => {
   await follow(two, master.container?.ip, master.port + 1000);
   await watch.expect(id, ['link-wrong-port']);
 });
 
-test('an address where nobody is', { tags: ['release'] }, async () => {
+test('a replica of a loopback address where nothing listens is reported', { tags: ['release'] }, async () => {
   await follow(two, '127.0.0.1', 1);
   await watch.expect(id, ['link-to-loopback', 'link-refused']);
 });
 
-test('two replicas of each other', { tags: ['release'] }, async () => {
+test('two nodes that replicate each other are both reported', { tags: ['release'] }, async () => {
   await follow(one, two.container?.ip, two.port);
   await follow(two, one.container?.ip, one.port);
   const found = await watch.expect(id, ['link-ring']);
@@ -117,7 +123,7 @@ test('two replicas of each other', { tags: ['release'] }, async () => {
   await wellAgain();
 });
 
-test('two masters', async () => {
+test('a second master is reported, with a repair that makes it a replica again', async () => {
   await fixture.run(two, 'REPLICAOF', 'NO', 'ONE');
   const [found] = await watch.expect(id, ['two-masters']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
@@ -125,7 +131,7 @@ test('two masters', async () => {
   await wellAgain();
 });
 
-test('a master that wants a password, from replicas that have none, and then a wrong one', async () => {
+test('replicas with a missing or wrong masterauth are reported, without revealing a password', async () => {
   await set(master, 'requirepass', 's3cret-of-the-test');
   await cutReplicas();
   let found = await watch.expect(id, ['link-without-password']);
@@ -145,7 +151,9 @@ test('a master that wants a password, from replicas that have none, and then a w
   await wellAgain();
 });
 
-test('a master in protected mode', { tags: ['docker', 'release'] }, async () => {
+test('a master whose protected mode rejects its replicas is reported', {
+  tags: ['docker', 'release'],
+}, async () => {
   await set(master, 'protected-mode', 'yes');
   await cutReplicas();
   await watch.expect(id, ['protected-mode', 'link-protected-mode']);
@@ -153,7 +161,9 @@ test('a master in protected mode', { tags: ['docker', 'release'] }, async () => 
   await wellAgain();
 });
 
-test('a replica that is not allowed to synchronize', { tags: ['release'] }, async () => {
+test('a replica that may not run PSYNC is reported, with the NOPERM error', {
+  tags: ['release'],
+}, async () => {
   await fixture.run(master, 'ACL', 'SETUSER', 'default', '-psync', '-sync');
   await cutReplicas();
   const [found] = await watch.expect(id, ['sync-fails']);
@@ -162,7 +172,9 @@ test('a replica that is not allowed to synchronize', { tags: ['release'] }, asyn
   await wellAgain();
 });
 
-test('a link that is down for no known reason', { tags: ['release'] }, async () => {
+test('a link that is down for no known reason is reported as unexplained', {
+  tags: ['release'],
+}, async () => {
   await set(master, 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', '600');
   await local(master, 'DEBUG', 'CHANGE-REPL-ID');
   await cutReplicas();
@@ -171,13 +183,15 @@ test('a link that is down for no known reason', { tags: ['release'] }, async () 
   await wellAgain();
 });
 
-test('more replicas wanted than there are', { tags: ['release'] }, async () => {
+test('a min-replicas-to-write above the number of replicas is reported', { tags: ['release'] }, async () => {
   await set(master, 'min-replicas-to-write', '3');
   await watch.expect(id, ['too-few-good-replicas']);
   await set(master, 'min-replicas-to-write', '0');
 });
 
-test('a master that would load an outdated append-only file', { tags: ['release'] }, async () => {
+test('a master that would load an outdated append-only file is an error, until its configuration is rewritten', {
+  tags: ['release'],
+}, async () => {
   await set(master, 'appendonly', 'no');
   const [found] = await watch.expect(id, ['outdated-at-start']);
   const repair = { kind: 'enablePersistence', nodes: [master.id] };
@@ -190,7 +204,9 @@ test('a master that would load an outdated append-only file', { tags: ['release'
   await wellAgain();
 });
 
-test('a master that forgets and restarts by itself', { tags: ['docker', 'release'] }, async () => {
+test('a master with a restart policy but no persistence is reported', {
+  tags: ['docker', 'release'],
+}, async () => {
   await docker('update', '--restart', 'always', requireContainer(master).name);
   await set(master, 'appendonly', 'no');
   await fixture.run(master, 'CONFIG', 'REWRITE');
@@ -201,13 +217,15 @@ test('a master that forgets and restarts by itself', { tags: ['docker', 'release
   await wellAgain();
 });
 
-test('data that is on no volume', { tags: ['release'] }, async () => {
+test('a data directory outside any volume is reported', { tags: ['release'] }, async () => {
   await set(one, 'dir', '/tmp');
   await watch.expect(id, ['no-volume']);
   await set(one, 'dir', '/data');
 });
 
-test('a large server without a limit, on a machine that others use too', { tags: ['release'] }, async () => {
+test('a server without maxmemory that uses much of a shared machine’s memory is reported', {
+  tags: ['release'],
+}, async () => {
   const machine = Number(
     /total_system_memory:(\d+)/.exec(String(await fixture.run(one, 'INFO', 'memory')))?.[1],
   );
@@ -225,7 +243,7 @@ test('a large server without a limit, on a machine that others use too', { tags:
   await wellAgain();
 });
 
-test('a port that another container has taken', { tags: ['release'] }, async () => {
+test('a stopped node whose port another container has taken is reported', { tags: ['release'] }, async () => {
   await docker('stop', '-t', '1', requireContainer(two).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[2]?.container?.state === 'exited');
   const intruder = `t-intruder-${id.slice(0, 8)}`;
@@ -252,7 +270,7 @@ test('a port that another container has taken', { tags: ['release'] }, async () 
   await wellAgain();
 });
 
-test('a master that is stopped', async () => {
+test('a stopped master is reported, with a repair that starts it', async () => {
   await docker('stop', '-t', '1', requireContainer(master).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
   const [found] = await watch.expect(id, ['no-master']);
@@ -262,7 +280,9 @@ test('a master that is stopped', async () => {
   await wellAgain();
 });
 
-test('a container killed for its memory', { tags: ['docker', 'release'] }, async () => {
+test('a container that was killed for exceeding its memory limit is reported', {
+  tags: ['docker', 'release'],
+}, async () => {
   await docker('update', '--memory', '20m', '--memory-swap', '20m', requireContainer(one).name);
   await fixture.run(one, 'CONFIG', 'SET', 'replica-read-only', 'no');
   // The kernel kills the server in the middle of it.
@@ -278,7 +298,9 @@ test('a container killed for its memory', { tags: ['docker', 'release'] }, async
   await wellAgain();
 });
 
-test('a container that keeps restarting', { tags: ['docker', 'release'] }, async () => {
+test('a container in a restart loop is reported, with the error from its log', {
+  tags: ['docker', 'release'],
+}, async () => {
   await docker(
     'exec',
     requireContainer(two).name,

@@ -37,21 +37,21 @@ const wellAgain = () => watch.expect(id, [], 60_000);
 const monitor = (i: number, as: string, of: NodeSnapshot) =>
   say(i, 'MONITOR', as, of.container?.ip ?? '', String(of.port), '2');
 
-test('a quorum that cannot be had', async () => {
+test('a quorum above the number of sentinels is reported, with a repair that sets a majority', async () => {
   await setAll('quorum', '5');
   const [found] = await watch.expect(id, ['quorum-too-large']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'setQuorum', quorum: 2, masterName: name } });
   await setAll('quorum', '2');
 });
 
-test('times that are not sensible', { tags: ['release'] }, async () => {
+test('a down-after-milliseconds that is too short is reported', { tags: ['release'] }, async () => {
   await say(1, 'SET', name, 'down-after-milliseconds', '300');
   await watch.expect(id, ['sentinel-timeouts']);
   await say(1, 'SET', name, 'down-after-milliseconds', '3000');
   await wellAgain();
 });
 
-test('nodes that differ in a setting', { tags: ['release'] }, async () => {
+test('a setting that differs on one data node or sentinel is reported', { tags: ['release'] }, async () => {
   await say(1, 'SET', name, 'down-after-milliseconds', '9000');
   await fixture.run(node(2), 'CONFIG', 'SET', 'maxmemory', '100mb');
   expect(sentences(await watch.expect(id, ['settings-differ']))).toEqual([
@@ -62,21 +62,23 @@ test('nodes that differ in a setting', { tags: ['release'] }, async () => {
   await fixture.run(node(2), 'CONFIG', 'SET', 'maxmemory', '0');
 });
 
-test('a replica that sentinels are not permitted to promote', async () => {
+test('a replica whose ACL forbids the commands for its promotion is reported', async () => {
   await fixture.run(node(1), 'ACL', 'SETUSER', 'default', '-slaveof', '-client|kill');
   const [found] = sentences(await watch.expect(id, ['blocked-commands']));
   expect(found).toContain(`${node(1).name} does not permit: SLAVEOF, CLIENT KILL`);
   await fixture.run(node(1), 'ACL', 'SETUSER', 'default', '+@all');
 });
 
-test('a sentinel that the others may not ask for its vote', { tags: ['release'] }, async () => {
+test('a sentinel whose ACL forbids requests for its vote is reported', { tags: ['release'] }, async () => {
   await fixture.run(at(1), 'ACL', 'SETUSER', 'default', '-sentinel|is-master-down-by-addr');
   const [found] = sentences(await watch.expect(id, ['blocked-commands']));
   expect(found).toContain(`${at(1).name} does not permit: SENTINEL IS-MASTER-DOWN-BY-ADDR`);
   await fixture.run(at(1), 'ACL', 'SETUSER', 'default', '+@all');
 });
 
-test('a sentinel that announces a port on which it does not listen', { tags: ['release'] }, async () => {
+test('a sentinel that announces a port on which it does not listen is reported as unreachable', {
+  tags: ['release'],
+}, async () => {
   await say(2, 'CONFIG', 'SET', 'announce-port', '1');
   const [found] = sentences(await watch.expect(id, ['sentinel-cannot-reach']));
   expect(found).toContain(`cannot reach ${at(2).name}: it announces the address ${at(2).container?.ip}:1`);
@@ -84,7 +86,9 @@ test('a sentinel that announces a port on which it does not listen', { tags: ['r
   await wellAgain();
 });
 
-test('nobody who may be promoted', { tags: ['release'] }, async () => {
+test('a replica-priority of 0 on all replicas is reported, with a repair that allows promotion', {
+  tags: ['release'],
+}, async () => {
   for (const i of [1, 2]) await fixture.run(node(i), 'CONFIG', 'SET', 'replica-priority', '0');
   const [found] = await watch.expect(id, ['no-candidate']);
   expect(found?.remedy).toMatchObject({
@@ -94,7 +98,9 @@ test('nobody who may be promoted', { tags: ['release'] }, async () => {
   await wellAgain();
 });
 
-test('sentinels without the password', { tags: ['release'] }, async () => {
+test('sentinels with a missing or wrong auth-pass are reported, without revealing a password', {
+  tags: ['release'],
+}, async () => {
   for (const n of data)
     await fixture.run(n, 'CONFIG', 'SET', 'masterauth', 's3cret', 'requirepass', 's3cret');
   const [found] = await watch.expect(id, ['no-auth-pass']);
@@ -107,7 +113,9 @@ test('sentinels without the password', { tags: ['release'] }, async () => {
   await wellAgain();
 });
 
-test('sentinels that give no name, where nobody comes in without one', { tags: ['release'] }, async () => {
+test('sentinels without auth-user are reported if the default user is off, without revealing a password', {
+  tags: ['release'],
+}, async () => {
   for (const n of data) {
     await fixture.run(n, 'ACL', 'SETUSER', 'watcher', 'on', '>s3cret', '+@all', '~*', '&*');
     // Whoever is in stays in.
@@ -127,7 +135,9 @@ test('sentinels that give no name, where nobody comes in without one', { tags: [
   await wellAgain();
 });
 
-test('a replica that knows its master by another address', { tags: ['release'] }, async () => {
+test('replicas that know their master by another address than the sentinels do are reported', {
+  tags: ['release'],
+}, async () => {
   const follow = async (host = '') => {
     for (const i of [1, 2]) await fixture.run(node(i), 'REPLICAOF', host, String(node(0).port));
   };
@@ -141,7 +151,10 @@ test('a replica that knows its master by another address', { tags: ['release'] }
   await wellAgain();
 });
 
-test('a sentinel that watches under another name', { tags: ['release'], timeout: 120_000 }, async () => {
+test('a sentinel that uses a different master name is reported', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await say(2, 'REMOVE', name);
   await monitor(2, 'mymaster', node(0));
   await watch.expect(id, ['names-differ']);
@@ -151,7 +164,10 @@ test('a sentinel that watches under another name', { tags: ['release'], timeout:
   await wellAgain();
 });
 
-test('a sentinel that names another master', { tags: ['release'], timeout: 120_000 }, async () => {
+test('a sentinel that monitors a different master is reported, with a repair that corrects it', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await say(2, 'REMOVE', name);
   await monitor(2, name, node(1));
   const [found] = await watch.expect(id, ['masters-differ']);
@@ -164,7 +180,7 @@ test('a sentinel that names another master', { tags: ['release'], timeout: 120_0
   await wellAgain();
 });
 
-test('too few sentinels are there', async () => {
+test('too few running sentinels for a quorum are reported, with a repair that starts the others', async () => {
   await docker('stop', '-t', '1', requireContainer(at(1)).name, requireContainer(at(2)).name);
   const found = await watch.expect(id, ['no-quorum'], 30_000);
   expect(found[0]?.remedy).toMatchObject({ repair: { kind: 'startNodes', nodes: [at(1).id, at(2).id] } });
@@ -172,7 +188,7 @@ test('too few sentinels are there', async () => {
   await wellAgain();
 }, 120_000);
 
-test('sentinels that cannot reach anybody fail over, again and again, a master that answers', {
+test('isolated sentinels that keep trying to fail over a healthy master are reported', {
   tags: ['docker', 'release'],
   timeout: 150_000,
 }, async () => {
@@ -190,7 +206,10 @@ test('sentinels that cannot reach anybody fail over, again and again, a master t
   await wellAgain();
 });
 
-test('a sentinel that was paused', { tags: ['release'], timeout: 120_000 }, async () => {
+test('a sentinel that was paused is reported to be in TILT mode', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await docker('pause', requireContainer(at(0)).name);
   await new Promise((r) => setTimeout(r, 3000));
   await docker('unpause', requireContainer(at(0)).name);
@@ -199,7 +218,9 @@ test('a sentinel that was paused', { tags: ['release'], timeout: 120_000 }, asyn
   await wellAgain();
 });
 
-test('a sentinel and a replica that are gone for good', { tags: ['release'] }, async () => {
+test('a removed sentinel and a removed replica are reported as stale, with a repair that resets the sentinels', {
+  tags: ['release'],
+}, async () => {
   const gone = [at(2), node(2)].map(requireContainer);
   await docker('rm', '-f', ...gone.map((one) => one.name));
   await docker('volume', 'rm', ...gone.flatMap((one) => one.volumeName ?? []));
@@ -212,7 +233,9 @@ test('a sentinel and a replica that are gone for good', { tags: ['release'] }, a
   ]);
 });
 
-test('two sentinels are too few from the start', { tags: ['release'] }, async () => {
+test('a topology that was created with only two sentinels is reported to have too few', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(
     await fixture.spec('sentinel', 'valkey/valkey:8.1', { sentinels: 2, quorum: 2, replicas: 1 }),
   );

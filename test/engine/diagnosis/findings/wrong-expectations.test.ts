@@ -40,7 +40,7 @@ test('clients that took a server for a cluster node or a master are named, but r
   );
 });
 
-test('a configuration file in the image that the command does not name is not read', async () => {
+test('status says that a configuration file in the image was not read because the command does not name it', async () => {
   const { hand, status, says } = byHand();
   const files = {
     Dockerfile: `FROM ${IMAGE}\nCOPY redis.conf /etc/redis.conf\n`,

@@ -67,7 +67,7 @@ afterAll(async () => {
   await hand.docker('network', 'rm', network);
 }, 60_000);
 
-test('addresses changed with a restart: the nodes are introduced anew, or each keeps its address from now on', async () => {
+test('when a restart changes the nodes’ addresses, the repair offers to reintroduce them or to pin the addresses', async () => {
   const containers = NAMES.map((name) => hand.name(name));
   await hand.docker('stop', '-t', '1', ...containers);
   for (const name of ['x', 'y', 'z'])
@@ -125,7 +125,7 @@ test('clients on this machine are redirected to ports that are published on it',
   await watch.expect(id(), [], 30_000);
 }, 240_000);
 
-test('from another machine they are not reached, and only the user can do something', async () => {
+test('on a remote engine, redirections to container addresses are reported with advice instead of a repair', async () => {
   for (const name of NAMES) {
     await cli(name, 'CONFIG', 'SET', 'cluster-announce-hostname', '');
     await cli(name, 'CONFIG', 'SET', 'cluster-preferred-endpoint-type', 'ip');

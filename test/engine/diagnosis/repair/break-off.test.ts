@@ -31,7 +31,7 @@ const planFor = async (rule: string, way = 0) => {
 const slotsIn = ({ repair }: RepairPlan): number =>
   repair.kind === 'coverSlots' ? repair.slots.reduce((sum, [a, b]) => sum + b - a + 1, 0) : Number.NaN;
 
-test('slots that nobody serves: what was covered before the cancel stays covered, the rest is covered then', async () => {
+test('a canceled repair of unassigned slots keeps its progress, and the next one assigns the rest', async () => {
   for (const { master } of testbed.shards()) {
     const slot = testbed.firstSlot(master);
     await testbed.say(master, 'DELSLOTSRANGE', `${slot}`, `${slot + 99}`);
@@ -78,7 +78,7 @@ test.each([
   120_000,
 );
 
-test('keys that are brought home: cancelled between two nodes, then all of them', async () => {
+test('if returning keys to a slot’s owner is canceled between two nodes, the next repair returns the rest', async () => {
   const [owner, one, two] = testbed.shards().map((s) => s.master);
   if (!owner || !one || !two) throw new Error('three masters');
   const slot = testbed.firstSlot(owner) + 50;

@@ -128,7 +128,7 @@ test('keys in numbered databases count: an unserved slot goes to the node that h
 }, 90_000);
 
 test.each(['owner', 'other'] as const)(
-  'two nodes hold one key with different values: both are shown, and the user’s word counts (%s)',
+  'two nodes hold one key with different values: both are shown, and the one that the user chooses is kept (%s)',
   async (verdict) => {
     const key = `contested-${verdict}`;
     const slot = keySlot(key);
@@ -215,7 +215,7 @@ test.each(['owner', 'other'] as const)(
   60_000,
 );
 
-test('two nodes import with keys, which redis-cli gives up on: all keys come home', async () => {
+test('if two importing nodes hold keys of a slot, the repair returns all of them to its owner', async () => {
   const key = 'twice';
   const slot = keySlot(key);
   const owner = ownerOf(slot);
@@ -239,7 +239,7 @@ test('two nodes import with keys, which redis-cli gives up on: all keys come hom
 }, 60_000);
 
 test.each([0, 1])(
-  'a slot that is plainly half moved: the user chooses (%s)',
+  'the repair of a half-moved slot finishes or undoes the move, as the user chooses (%s)',
   { tags: ['release'], timeout: 60_000 },
   async (way) => {
     const key = `half-${way}`;
@@ -261,7 +261,7 @@ test.each([0, 1])(
   },
 );
 
-test('a plan that is no longer true is not carried out', async () => {
+test('a repair is refused if the cluster has changed since it was planned', async () => {
   const key = 'stale';
   const owner = ownerOf(keySlot(key));
   const [other] = others(owner);

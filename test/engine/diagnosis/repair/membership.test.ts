@@ -45,7 +45,7 @@ test('a master without replica gets one of the master that has most; the rest is
   expect(testbed.spread()).toEqual([2, 2, 2]);
 });
 
-test('a node that left meets the others again, what it was is forgotten, and it serves a master without replica', {
+test('repairs rejoin a reset node, forget its old id, and attach it to a master without a replica', {
   tags: ['release'],
   timeout: 120_000,
 }, async () => {
@@ -88,7 +88,7 @@ test('masters that took the same epoch while they could not reach each other get
   await testbed.well();
 });
 
-test('two owners of a slot, neither of whom hears the other: the one with the keys stays owner', {
+test('if two masters that cannot reach each other claim a slot, the repair keeps the one with the keys as owner', {
   timeout: 120_000,
   tags: ['docker'],
 }, async () => {

@@ -83,7 +83,7 @@ async function recreated(plan: RepairPlan, signal: AbortSignal): Promise<boolean
   }
 }
 
-test('wherever it is cancelled, the old container runs again as before, or the new one stays', async () => {
+test('a recreation that is canceled at any point restores the old container or keeps the new one', async () => {
   const plan = agreed(
     await repairer.plan(hand.of('b').id, { kind: 'recreateWithVolume', nodes: [hand.node('b').id] }),
   );

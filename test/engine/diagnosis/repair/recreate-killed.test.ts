@@ -38,7 +38,7 @@ const containers = async () =>
   (await docker('ps', '-a', '--format', '{{.Names}} {{.State}}', '--filter', `name=${names[0]}`)).split('\n');
 
 testRows([forRelease([0]), [250], forRelease([600])])(
-  'killed %i ms after the old container was set aside',
+  'a node keeps its data and can be repaired if we are killed %i ms after its old container was set aside',
   async (ms) => {
     const child = spawn(process.execPath, ['--import', 'tsx', PROGRAM, id, master().id], {
       stdio: 'inherit',

@@ -78,7 +78,7 @@ const well = () =>
     );
   });
 
-test('a fixed address: the one that it has, with its data though it saves nothing by itself', async () => {
+test('pinning an address recreates the container at its current address, with its data even without persistence', async () => {
   const address = await hand.ip('a');
   const before = await inspect('a', '{{.Id}}');
   // It is saving already when it is to save, and takes its time (µs a key).
@@ -98,7 +98,7 @@ test('a fixed address: the one that it has, with its data though it saves nothin
   await well();
 }, 60_000);
 
-test('a volume of its own, with the data; a replica without a file still follows its master', async () => {
+test('a replica that is recreated with a volume still follows its master, although it has no configuration file', async () => {
   await repairer.repair(hand.of('b').id, { kind: 'recreateWithVolume', nodes: [hand.node('b').id] });
   expect(await inspect('b', '{{range .Mounts}}{{.Name}}:{{.Destination}} {{end}}')).toMatch(
     new RegExp(`^${hand.name('b')}-[0-9a-f]{12}:/data`),
@@ -107,7 +107,7 @@ test('a volume of its own, with the data; a replica without a file still follows
   expect(observedRole(hand.node('b'))).toBe('replica');
 }, 60_000);
 
-test('a published port, for this machine only; no write that was acknowledged meanwhile is lost', async () => {
+test('recreating a master to publish its port binds it to 127.0.0.1, and loses no acknowledged write', async () => {
   const counted = await counter();
   await repairer.repair(hand.of('a').id, { kind: 'publishPort', nodes: [hand.node('a').id] });
   const counts = await counted();

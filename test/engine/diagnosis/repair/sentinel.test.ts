@@ -53,7 +53,7 @@ test('a quorum that cannot be had is set to a majority', async () => {
   expect(nodes('sentinel').map((s) => view(s)?.quorum)).toEqual([2, 2, 2]);
 });
 
-test('a sentinel that watches something else is told whom to watch, with its password', async () => {
+test('a sentinel that monitors a wrong address is pointed to the master, with the password masked in the output', async () => {
   const [lost] = nodes('sentinel');
   if (!lost) throw new Error('a sentinel');
   await fixture.run(lost, 'SENTINEL', 'REMOVE', name);
@@ -71,7 +71,7 @@ test('a sentinel that watches something else is told whom to watch, with its pas
   expect(view(lost)?.otherSentinels).toHaveLength(2);
 }, 90_000);
 
-test('a sentinel that has been told to forget, and no more, is found: the repair goes on', {
+test('if a repair is canceled after SENTINEL REMOVE, the idle sentinel is reported and the next repair finishes', {
   tags: ['release'],
   timeout: 90_000,
 }, async () => {
@@ -132,7 +132,7 @@ test('while there are two masters, sentinels are left alone', {
   );
 });
 
-test('a replica of a replica, a writable one and one that may never be master are put right', async () => {
+test('repairs fix a replica of a replica, a writable replica and one that may never be promoted', async () => {
   const [first, second] = nodes('replica');
   if (!first || !second) throw new Error('two replicas');
   await fixture.run(second, 'REPLICAOF', first.container?.ip ?? '', String(first.port));
@@ -150,7 +150,7 @@ test('a replica of a replica, a writable one and one that may never be master ar
   expect(await setting(first, 'replica-priority')).toBe('100');
 }, 60_000);
 
-test('a replica that lost its master’s password gets it back, and it is nowhere to be read', async () => {
+test('a repair restores a replica’s masterauth, and masks it in the output', async () => {
   const replica = one('replica');
   await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', '');
   const said = await repairer.repair(id, { kind: 'setMasterPassword', nodes: [replica.id] });
@@ -158,7 +158,7 @@ test('a replica that lost its master’s password gets it back, and it is nowher
   expect(await setting(replica, 'masterauth')).toBe(PASSWORD);
 });
 
-test('persistence is turned on and written down', { tags: ['release'] }, async () => {
+test('a repair turns the append-only file back on', { tags: ['release'] }, async () => {
   const master = one('master');
   await fixture.run(master, 'CONFIG', 'SET', 'appendonly', 'no');
   await repairer.repair(id, { kind: 'enablePersistence', nodes: [master.id] });

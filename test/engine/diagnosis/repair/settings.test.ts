@@ -41,7 +41,7 @@ async function mend(rule: string): Promise<string[]> {
   return said;
 }
 
-test('a backlog that is written full within seconds is made to hold a minute', async () => {
+test('a repair enlarges a backlog that fills within seconds, so that it holds a minute of writes', async () => {
   await fixture.run(master, 'CONFIG', 'SET', 'repl-backlog-size', '16384');
   let writing = true;
   const writes = (async () => {

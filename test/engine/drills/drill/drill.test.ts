@@ -79,7 +79,7 @@ describe('a replication group', () => {
     t = await create('replication', 'redis:8.0');
   });
 
-  test('a master that is killed is missed until it is back', {
+  test('when the master is killed, writes fail until it is back', {
     tags: ['release'],
     timeout: 120_000,
   }, async () => {
@@ -97,7 +97,7 @@ describe('a replication group', () => {
     await expectWell(t);
   });
 
-  test('nobody who writes misses a replica', async () => {
+  test('killing a replica neither delays nor loses writes', async () => {
     const [replica] = topologyStructure(fixture.get(t.id)).shards[0]?.replicas ?? [];
     if (!replica) throw new Error('no replica');
     const result = await run(t, replica, 'kill');
@@ -106,7 +106,9 @@ describe('a replication group', () => {
     await expectWell(t);
   }, 120_000);
 
-  test('beside a second master, each client stays with its own', { tags: ['release'] }, async () => {
+  test('with two masters, each test client keeps writing to its own, and only that of the frozen one waits', {
+    tags: ['release'],
+  }, async () => {
     const master = masterOf(t);
     const [detached] = topologyStructure(t).shards[0]?.replicas ?? [];
     if (!detached) throw new Error('no replica');
@@ -120,7 +122,7 @@ describe('a replication group', () => {
     for (const node of [master, detached]) expect(await fixture.run(node, 'DBSIZE')).toBe(0);
   });
 
-  test('a master with a bad connection is missed again and again, and keeps its address', {
+  test('a flaky connection to the master makes clients wait repeatedly, and the master keeps its address', {
     tags: [...onDockerOnly('flaky'), 'release'],
     timeout: 120_000,
   }, async () => {
@@ -132,7 +134,7 @@ describe('a replication group', () => {
     expect(masterOf(fixture.get(t.id)).container?.ip).toBe(master.container?.ip);
   });
 
-  test('who will not wait until all is well gets what was measured', {
+  test('canceling a drill during the recovery still returns its measurements', {
     tags: ['release'],
     timeout: 120_000,
   }, async () => {
@@ -145,7 +147,7 @@ describe('a replication group', () => {
     await fixture.see(t.id, 'it is well', 20_000, (s) => topologyHealth(s).level === 'ok');
   });
 
-  test('who cancels gets the node back, and no key is left', async () => {
+  test('canceling a drill during the fault brings the node back, and leaves no key', async () => {
     const cancelled = work((step, cancel) => {
       if (step.startsWith('Freezing')) setTimeout(cancel, 1000);
     });
@@ -155,7 +157,7 @@ describe('a replication group', () => {
   }, 120_000);
 });
 
-test('beside a master that the sentinels do not know, only theirs is written to', {
+test('a drill writes only to the master that the sentinels monitor, not to a second one', {
   tags: ['release'],
   timeout: 180_000,
 }, async () => {
@@ -329,7 +331,7 @@ describeRows<[Fault]>([
   forRelease(['flaky']),
 ])('a drill whose window dies (%s)', (fault) => {
   const options = { timeout: 120_000, tags: onDockerOnly(fault) };
-  test('is undone by the next that looks, and by one alone', options, async () => {
+  test('is undone by exactly one of two windows that find it', options, async () => {
     const t = await create('replication', 'redis:8.0');
     const master = masterOf(t);
     await fixture.run(master, 'CONFIG', 'SET', 'maxmemory', '100000000');

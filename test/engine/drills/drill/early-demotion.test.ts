@@ -20,7 +20,7 @@ setInterval(() => redis.incr('visits').catch(() => {}), 100);`;
 const drill = (options: readonly string[], program = WRITER) =>
   cli('run', '--image', 'redis:8.0', ...QUICK, '--drill', 'freeze', ...options, '--', 'node', '-e', program);
 
-test('a sentinel demotes a master early that the program has left; each phase and the failed limit get a line', async () => {
+test('the old master is demoted early once the program has left it, and each phase and the failed limit are printed', async () => {
   const name = uniqueName('t-early');
   onTestFinished(async () => void (await cli('down', name)));
   const report = join(tmpdir(), `${name}.md`);
@@ -56,7 +56,9 @@ test('a sentinel demotes a master early that the program has left; each phase an
   }
 });
 
-test('the same works after a kill, on Valkey, with users', { tags: ['release'] }, async () => {
+test('the old master is also demoted early after a kill, on Valkey, with users', {
+  tags: ['release'],
+}, async () => {
   const options = ['--endpoint', '--drill', 'kill', '--image', 'valkey/valkey:9.1', '--auth', 'users'];
   expect(await drill([...options, '--verbose'])).toMatchObject({
     code: 0,

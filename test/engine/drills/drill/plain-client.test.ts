@@ -39,6 +39,6 @@ test.each([
 test.each([
   ['goes on', `setInterval(() => ${WORK}.catch(() => {}), 100);`],
   ['crashes', `${WORK}.catch(() => process.exit(1));`],
-])('so is a worker that %s', { tags: ['release'] }, (_, work) =>
+])('a worker with a plain client that %s is told about MOVED', { tags: ['release'] }, (_, work) =>
   expectToldOfMoved('--', 'node', '-e', CONNECT + work),
 );

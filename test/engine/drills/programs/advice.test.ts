@@ -57,27 +57,33 @@ async function expectCured(
 
 const LONG = { timeout: 300_000 };
 
-test('a frozen master under sentinels', { ...LONG, tags: ['release'] }, () =>
-  expectCured('sentinel', { ...quickFailover(2000), clients: 'host' }, 'freeze', [
-    // node-redis follows the sentinels by default.
-    ...ofEach('plain', {}).filter(({ library }) => library !== 'node-redis'),
-    ...ON_IOREDIS,
-    ...ofEach('script', { work: 'script' }),
-    ...ofEach('fixed', { fixed: true }),
-  ]),
+test(
+  'the advice fixes programs that fail when a master under sentinels freezes',
+  { ...LONG, tags: ['release'] },
+  () =>
+    expectCured('sentinel', { ...quickFailover(2000), clients: 'host' }, 'freeze', [
+      // node-redis follows the sentinels by default.
+      ...ofEach('plain', {}).filter(({ library }) => library !== 'node-redis'),
+      ...ON_IOREDIS,
+      ...ofEach('script', { work: 'script' }),
+      ...ofEach('fixed', { fixed: true }),
+    ]),
 );
 
-test('a frozen master of a cluster', { ...LONG, tags: ['release'] }, () =>
-  expectCured('cluster', { nodeTimeoutMs: 2000, clients: 'host' }, 'freeze', [
-    ...ofEach('plain', {}),
-    { name: 'node-redis-subscriber', library: 'node-redis', work: 'subscribe' },
-    ...ON_IOREDIS,
-    ...ofEach('script', { work: 'script' }),
-    ...ofEach('fixed', { fixed: true }),
-  ]),
+test(
+  'the advice fixes programs that fail when a cluster master freezes',
+  { ...LONG, tags: ['release'] },
+  () =>
+    expectCured('cluster', { nodeTimeoutMs: 2000, clients: 'host' }, 'freeze', [
+      ...ofEach('plain', {}),
+      { name: 'node-redis-subscriber', library: 'node-redis', work: 'subscribe' },
+      ...ON_IOREDIS,
+      ...ofEach('script', { work: 'script' }),
+      ...ofEach('fixed', { fixed: true }),
+    ]),
 );
 
-test('a program that a broken connection ends', { ...LONG, tags: ['release'] }, () =>
+test('the advice fixes a program that crashes on a broken connection', { ...LONG, tags: ['release'] }, () =>
   expectCured('replication', { replicas: 0, persistence: 'aof' }, 'kill', [
     { name: 'unhandled', library: 'node-redis', fixed: true, unhandled: true },
   ]),

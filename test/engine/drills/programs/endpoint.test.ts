@@ -56,7 +56,7 @@ test('a web server that knows one address fails a freeze, and is told what it lo
   expect(code).toBe(1);
 });
 
-test('with the advised option, it passes', { tags: ['release'] }, async () => {
+test('the web server passes the drill with the advised option', { tags: ['release'] }, async () => {
   const { code, result } = await drillWebServer(timeout);
   expect(result.programs).toMatchObject([{ verdict: 'survived', outcome: 'back', lostWrites: 0 }]);
   expect(result.requests.slow).toBeGreaterThan(0);

@@ -73,7 +73,7 @@ test('after a failover, --watch-clients names the program whose script is missin
 });
 
 test.each([[[]], [['--drill', 'freeze']], [['--check-cluster']]])(
-  '--program-output takes both streams with %j',
+  '--program-output writes the program’s stdout and stderr to the file with %j',
   async (more) => {
     const file = scratch.file('output.log', 'old');
     const program = [process.execPath, '-e', 'console.log(6 * 7007); console.error(6 * 8008)'];

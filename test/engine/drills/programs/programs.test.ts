@@ -27,7 +27,7 @@ const ALL = { timeout: 180_000 };
 
 const named = (all: readonly ProgramImpact[] = [], name: string) => all.find((one) => one.name === name);
 
-test('after a failover, whoever asks the sentinels is served; a fixed address leads to a replica', {
+test('after a failover, a Sentinel client is seen on the new master, and one with a fixed address as gone', {
   tags: ['prefer-docker'],
 }, async () => {
   const t = await create('sentinel', 'redis:8.0', { replicas: 1 });

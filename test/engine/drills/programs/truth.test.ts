@@ -58,7 +58,7 @@ function expectTruth(all: readonly Compared[]): void {
       .toBeGreaterThan(0);
 }
 
-test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', async () => {
+test('when a cluster master freezes, the drill names the programs that hang, lose writes or lack their script', async () => {
   const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
   const some = PROGRAMS.filter(({ name }) => name === 'ioredis' || name === 'script');
   const all = await drillWith(t.name, 'freeze', 3, [...some, CAREFUL]);

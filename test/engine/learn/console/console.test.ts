@@ -223,7 +223,7 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
   const whileRestoring = (act: () => Promise<void>): Promise<void> =>
     app.locks.whileLocked(fixture.monitor, fixture.get(me.id), text('Restoring'), work(), act);
 
-  test('destroys nothing unasked', async () => {
+  test('sends a destructive command only after confirmation', async () => {
     await me.type(0, 'SET kept 1');
     const lines = [...DESTRUCTIVE, 'SHUTDOWN NOSAVE'];
     for (const line of lines) expect((await me.type(0, line)).says).toBe('Canceled, and not sent.');
@@ -234,7 +234,7 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
     expect(await onMaster('DBSIZE')).toBe(0);
   });
 
-  test('destroys nothing during another operation', async () => {
+  test('refuses destructive commands during another operation', async () => {
     await me.type(0, 'SET kept 1');
     me.agrees = true;
     await whileRestoring(async () => {

@@ -50,7 +50,7 @@ async function run(...args: string[]) {
   return { ...ended, created: created.size };
 }
 
-test('a right file passes', { tags: ['core'] }, async () => {
+test('an exercise file with a correct solution passes', { tags: ['core'] }, async () => {
   const { code, stdout, created } = await run(write('right', { solution: SET }));
   expect({ code, created }).toEqual({ code: 0, created: 1 });
   expect(stdout).toMatch(/^✔ right .*\n {2}✔ 1\. Write: /);

@@ -4,7 +4,7 @@ import { COURSE } from '../../../../src/learn/exercises/course';
 import { answerQuestion } from '../../../../src/learn/exercises/runner/runner';
 import { learnerOf } from './learner';
 
-test('a replica that cannot log in: its master may change instead, but the keys must stay', async () => {
+test('the replica login exercise accepts a change of the master’s password, but only if all keys remain', async () => {
   const me = await learnerOf(COURSE['replica-login']);
   expect(await me.type('replica2', 'GET order:1')).toBe('(nil)');
   await me.reads('does not have both replicas');
@@ -16,7 +16,7 @@ test('a replica that cannot log in: its master may change instead, but the keys 
   expect(requireExisting(me.topology().exercise).notes?.some(({ kind }) => kind === 'help')).toBe(false);
 });
 
-test('sentinels that cannot fail over: starting the master is no cure, and neither is one sentinel', async () => {
+test('the failover exercise is solved by fixing all sentinels, not by fixing one or starting the master', async () => {
   const me = await learnerOf(COURSE['no-failover']);
   await me.reads('There is no working master');
   await me.start('master');

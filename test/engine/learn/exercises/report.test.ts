@@ -132,7 +132,7 @@ test('after quick commands and a reload, the report has all evidence, and no key
   expect(currentBuiltInStep(fixture.get(me.id))).toBe('spread');
 });
 
-test('evidence outlasts its state, a refusal is no mistake, and what was typed stays text', async () => {
+test('the report keeps evidence of earlier states, counts no expected refusal as a mistake, and escapes typed text', async () => {
   await begin('replication');
   for (const action of ['pause', 'unpause', 'kill', 'start'] as const) await press(action, 2);
   await send([1, 2], `replicaof ${me.address(0)}`);

@@ -132,7 +132,7 @@ test('an exercise is kept, and can be removed, if its commands would not fit bes
   expect((await inNewWindow(plan)).data).toMatchObject([{ done: 1 }]);
 });
 
-test('a wiring exercise reads the same once it is kept, also with stopped nodes', async () => {
+test('a wiring exercise has the same report after its topology is removed, even if its nodes were stopped', async () => {
   const plan = copyOf(COURSE.replication);
   const me = await begin(plan);
   for (const _ of plan.steps) await doExerciseStep(me.app, me.topology(), work());

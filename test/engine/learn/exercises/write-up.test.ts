@@ -73,7 +73,7 @@ test('all three parts are found, and each fault is named', async () => {
   expect(new Set(counts).size).toBeGreaterThan(1);
 });
 
-test('the cluster is mended: every slot has an owner, and all nodes agree', async () => {
+test('after the repair of the cluster, every slot has an owner and all nodes agree', async () => {
   const { id } = hand.of('7000');
   const finding = (await repairer.wrong(id)).find((f) => f.rule === 'unassigned-slots');
   if (finding?.remedy.kind !== 'action') throw new Error('a repair');
@@ -90,7 +90,7 @@ test('the cluster is mended: every slot has an owner, and all nodes agree', asyn
     expect(await hand.cli(String(port), '-c', '-p', String(port), 'SET', 'a', '1')).toBe('OK');
 }, 120_000);
 
-test('the sentinels are mended: they run, agree, and can save what they decide', async () => {
+test('after the repair of the sentinels, they run, reach their quorum and can save their configuration', async () => {
   const { id } = hand.of('master');
   const finding = (await repairer.wrong(id)).find((f) => f.rule === 'unwritable-file');
   if (finding?.remedy.kind !== 'action') throw new Error('a repair');

@@ -107,7 +107,7 @@ class Learner {
   }
 }
 
-test('replication: wrong addresses, a loop, a chain, a key on a replica, and an open finding', async () => {
+test('replication: the learner is told of wrong addresses, a loop, a chain, a key on a replica and an open finding', async () => {
   const me = await Learner.begin('replication');
   await me.isTold('firstReplica', 'No node is a replica yet');
   for (const wrong of [`127.0.0.1 ${me.at(0).port}`, me.address(1), `${me.at(0).container?.ip} 1`]) {
@@ -152,7 +152,7 @@ test('replication: wrong addresses, a loop, a chain, a key on a replica, and an 
   expect(stopped).toContain(`\`${port}\` | replica of ${me.at(0).name} |`);
 }, 120_000);
 
-test('Sentinel: a chain, wrong names and numbers, the wrong node stopped, a forced failover, and an old key', {
+test('Sentinel: a chain, wrong settings, a wrong stop, a forced failover and an old key each get feedback', {
   tags: ['release'],
   timeout: 240_000,
 }, async () => {
@@ -195,7 +195,7 @@ test('Sentinel: a chain, wrong names and numbers, the wrong node stopped, a forc
   await me.hasFinished();
 });
 
-test('cluster: two groups, two masters, all slots on one master, and all keys in one slot', {
+test('cluster: the learner is told of two groups, two masters, all slots on one master and all keys in one slot', {
   tags: ['release'],
   timeout: 180_000,
 }, async () => {
@@ -234,7 +234,7 @@ test('cluster: two groups, two masters, all slots on one master, and all keys in
   await me.hasFinished();
 });
 
-test('cluster: slots on four masters, and a slot left over', {
+test('cluster: the learner is told of slots on four masters and of unassigned slots, and the hints fix both', {
   tags: ['release'],
   timeout: 120_000,
 }, async () => {

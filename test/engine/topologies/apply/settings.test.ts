@@ -44,7 +44,7 @@ test('an edited file changes size and settings, for good and in every window', {
   expect(await fixture.setting('loglevel')).toEqual(['warning', 'warning']);
 });
 
-test('what is invalid, impossible or rejected by one node leaves all as they were', async () => {
+test('a change that is invalid, impossible or rejected by one node leaves all nodes unchanged', async () => {
   await fixture.begin('replication', 'valkey/valkey:9.1', { replicas: 1 });
   const { spec } = fixture.get(fixture.id);
   await expect(fixture.propose(only({ extraConfig: ['maxmemory-policy oldest'] }))).rejects.toThrow(

@@ -58,7 +58,7 @@ test('a cluster that is saved while a client writes has all shards at one moment
   await deleteBackup(await fixture.engine(), backup.id);
 }, 120_000);
 
-test('what is cancelled, killed or refused half-way leaves the data as it was', async () => {
+test('a backup or restore that is canceled, killed or refused halfway leaves the data unchanged', async () => {
   const engine = await fixture.engine();
   const topology = await fixture.create(
     await fixture.spec('replication', 'redis:8.0', { persistence: 'none' }),
@@ -194,7 +194,7 @@ test('a backup can be deleted although a window died when it was about to read i
   expect(await savedVolumes(engine, topology.name)).toEqual([]);
 });
 
-test('what a newer server saved is not put into an older one, which keeps what it has', async () => {
+test('a backup from a newer server is refused by an older one, which keeps its data', async () => {
   const newer = await fixture.create(await fixture.spec('replication', 'valkey/valkey:9.1', { replicas: 1 }));
   const older = await fixture.create(await fixture.spec('replication', 'redis:7.0', { replicas: 1 }));
   await send(fixture, newer, [['SET', 'a', '1']]);

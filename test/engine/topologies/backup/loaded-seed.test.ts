@@ -146,14 +146,16 @@ testRows<[string, Partial<Spec>, boolean]>([
   ['memory is limited', { maxmemoryMb: 100 }, true],
   forRelease(['the master ignores checksums', { extraConfig: ['rdbchecksum no'] }, true]),
   forRelease(['the file has no checksum', {}, false]),
-])('it is imported if %s', async (_, changes, hasChecksum) => {
+])('a seed is imported instead of loaded directly if %s', async (_, changes, hasChecksum) => {
   const content = hasChecksum ? small : Buffer.from(small).fill(0, small.length - 8);
   const { t, way } = await seeded(await pair(changes), content);
   expect([way, ...(await valuesOn(t))]).toEqual(['imported', 'value', 'value']);
   await fixture.expectHealthy(t.id);
 });
 
-test('it is imported if a replica cannot be asked for its login', { tags: ['release'] }, async () => {
+test('a seed is imported instead of loaded directly if a replica cannot be asked for its login', {
+  tags: ['release'],
+}, async () => {
   const asking = vi
     .spyOn(fixture.monitor, 'connectionTo')
     .mockRejectedValueOnce(new Failure(text('no route')));

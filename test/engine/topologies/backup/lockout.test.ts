@@ -174,7 +174,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     expect(await run(master, 'INCR {b}count')).toBe(acknowledged + 1);
   });
 
-  test('after a kill, the next command ends that, also in files and on a node that starts later', async () => {
+  test('after a killed restore, the next command lifts the lockout, also in files and on a node that starts later', async () => {
     const { t, backup, master } = await prepared('replication', 'redis:8.0', { auth: 'password' }, 10_000);
     const replica = node(t, (one) => observedRole(one) === 'replica');
     const users = await usersOf(t);
@@ -224,7 +224,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       });
   });
 
-  test('the editor ends it without a command', async () => {
+  test('after a killed restore, the editor lifts the lockout by itself', async () => {
     const { t, backup, master } = await prepared('replication', 'redis:8.0');
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await fixture.monitor.relist();

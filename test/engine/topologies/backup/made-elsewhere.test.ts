@@ -12,7 +12,7 @@ import { work } from '../../../fixtures/fixture';
 const hand = new ByHand();
 afterAll(() => hand.dispose(), 60_000);
 
-test('a cluster of docker run: its clients are sent to this machine and back, its data saved and restored', {
+test('a cluster from docker run can redirect clients to this machine and back, and be backed up and restored', {
   tags: ['release'],
   timeout: 120_000,
 }, async () => {

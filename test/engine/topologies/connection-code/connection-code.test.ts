@@ -20,7 +20,7 @@ testRows<[Shape, string, 'password' | 'users']>([
   ['sentinel', 'valkey/valkey:8.1', 'users'],
   forRelease(['cluster', 'redis:7.0', 'users']),
 ])(
-  'code for a client on this machine: works: %s, %s, %s',
+  'the code for a client on this machine works: %s, %s, %s',
   async (shape, image, auth) => {
     const spec = await fixture.spec(shape, image, { auth });
     const topology = await fixture.create(spec, auth === 'password' ? { password: AWKWARD } : {});

@@ -139,7 +139,7 @@ describe('what cannot be made says why, and leaves nothing', () => {
 });
 
 describe('a node in trouble is shown within 3 s and blocks nothing', () => {
-  test('all killed at once, which the engine tells long before it lists it', async () => {
+  test('nodes that are all killed at once are shown as exited from events, before the engine’s list says so', async () => {
     const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
     const engine = await fixture.engine();
     const dead = new Set<string>();
@@ -163,7 +163,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     await removeTopology(fixture.monitor, t.id, work());
   });
 
-  test('paused, silent (SIGSTOP), refused, killed, removed behind our back, garbage labels', async () => {
+  test('paused, frozen, killed and removed nodes are each noticed, and a container with invalid labels is ignored', async () => {
     const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
     const engine = await fixture.engine();
     const [master, one, two] = t.nodes;

@@ -45,7 +45,7 @@ async function assertSaves(id: string): Promise<void> {
 }
 
 onServers('redis:8.0', (image) => {
-  test('servers run as their own user without any power, within limits, on this machine only, and save', async () => {
+  test('servers run as a non-root user without capabilities, within limits and on 127.0.0.1, and can save', async () => {
     const { id, nodes } = await fixture.create(
       await fixture.spec('sentinel', image, { replicas: 1, sentinels: 3 }),
     );
@@ -90,7 +90,7 @@ async function imageWithRootsFolder(image: string): Promise<void> {
   await run('sh', ['-ec', steps.join('\n')], { timeoutMs: 60_000 });
 }
 
-test('an image whose folder is root’s begins as root with what it takes to give that up, and its server has none of it', {
+test('if root owns an image’s data folder, the container starts as root, and its server drops all capabilities', {
   tags: ['release'],
 }, async () => {
   const image = 't-confinement:root-folder';
@@ -116,7 +116,7 @@ test('an image whose folder is root’s begins as root with what it takes to giv
   }
 });
 
-test('ports are published elsewhere when the user wants it, without limits, and we still find the way', {
+test('with ports published on 0.0.0.0 and limits turned off, the nodes are still reached', {
   tags: ['release'],
 }, async () => {
   settings = { memoryMb: 0, pidsLimit: 0, publishOn: '0.0.0.0' };

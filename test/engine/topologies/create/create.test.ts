@@ -26,7 +26,7 @@ onEveryServer('redis:8.0', (image) => {
     expect(fixture.monitor.store.get(t.id)).toBeUndefined();
   });
 
-  test('sentinel with a password: all agree, can decide and can save', async () => {
+  test('a Sentinel topology with a password is healthy, and passes every Verify check', async () => {
     const t = await fixture.create(await fixture.spec('sentinel', image, { auth: 'password' }), {
       password: 'p"a\\s s\'1',
     });
@@ -38,7 +38,7 @@ onEveryServer('redis:8.0', (image) => {
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
-  test('cluster: slots as redis-cli would allot them, distinct epochs, and redis-cli --cluster check is content', async () => {
+  test('a new cluster has the slot ranges of redis-cli and distinct epochs, and passes redis-cli --cluster check', async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 25_000 }));
     // Clients find the replicas in this reply, and most of them ask only once.
     for (const asked of t.nodes) {
@@ -81,7 +81,7 @@ onEveryServer('redis:8.0', (image) => {
   });
 });
 
-test('sizes other than the default: a cluster of 4 masters without replicas, one of 3 with 2 each', {
+test('clusters of 4 masters without replicas, and of 3 masters with 2 replicas each, are healthy', {
   tags: ['release'],
 }, async () => {
   const bare = await fixture.create(
@@ -101,7 +101,7 @@ test('sizes other than the default: a cluster of 4 masters without replicas, one
   await removeTopology(fixture.monitor, wide.id, work());
 });
 
-test('a larger cluster, whose masters start as masters, and whose replicas the user forbids to take over', {
+test('a cluster of 9 masters forms without a failover, and keeps the user’s cluster-replica-no-failover', {
   tags: ['release'],
 }, async () => {
   const spec = { masters: 9, extraConfig: ['cluster-replica-no-failover yes'] };

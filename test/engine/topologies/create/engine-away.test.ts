@@ -68,7 +68,7 @@ test('the engine goes away while a backup and its topology are deleted: deleting
   monitor.dispose();
 });
 
-test('an engine that is away is said to be, and is used as soon as it answers, by itself', async () => {
+test('an engine that is down is shown as unavailable, and is reconnected automatically when it answers', async () => {
   relay.shut();
   const monitor = relay.monitor();
   monitor.setViewing('test', 'all');

@@ -47,7 +47,7 @@ test.each(['sentinel', 'cluster'])('a run of a %s asks the engine at most 100 ti
   expect(await volumes()).toEqual([expect.stringMatching(/^redis-topology-lab-image-/)]);
 });
 
-test('a record that the image cannot have caused is replaced', async () => {
+test('an image’s record with impossible facts is replaced by examining the image again', async () => {
   const [name = ''] = await volumes();
   const [id] = await linesOf('docker', 'image', 'inspect', '-f', '{{.Id}}', IMAGE);
   const facts = JSON.stringify({ runsAs: { user: '0', capabilities: [] }, ownsFolder: true, moduleConf: '' });

@@ -45,7 +45,7 @@ onServers('valkey/valkey:8.1', (image) => {
     await removeTopology(fixture.monitor, t.id, work());
   });
 
-  test('cluster: a stopped master is replaced by its replica; all restarted together in random order, it heals', async () => {
+  test('cluster: a replica replaces a stopped master, and the cluster recovers from a restart of all in random order', async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }));
     const old = node(t, (n) => observedRole(n) === 'master');
     await stopNodes(fixture.monitor, [old.id], work());

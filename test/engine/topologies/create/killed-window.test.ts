@@ -59,7 +59,7 @@ testRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['clus
   },
 );
 
-test('one that died before its first container is shown too, and can be removed', {
+test('a creation that died before its first container is shown as partial, and can be removed', {
   tags: ['release'],
 }, async () => {
   const spec = await fixture.spec('cluster', 'redis:8.0');
@@ -84,7 +84,7 @@ test('one that died before its first container is shown too, and can be removed'
   monitor.dispose();
 });
 
-test('one that lacks containers says that it can only be removed, and can be', async () => {
+test('a creation that died with containers missing cannot be finished, but can be removed', async () => {
   const spec = await fixture.spec('cluster', 'redis:8.0');
   await createAndDie(spec, '(4 of 6)');
   const monitor = await another();
@@ -99,7 +99,7 @@ test('one that lacks containers says that it can only be removed, and can be', a
   monitor.dispose();
 });
 
-test('one that is created again keeps its ports, although the engine releases them late', async () => {
+test('an interrupted topology that is created again keeps its ports, although the engine releases them late', async () => {
   const spec = await fixture.spec('cluster', 'redis:8.0');
   await createAndDie(spec, '(4 of 6)');
   const engine = await fixture.engine();
@@ -137,7 +137,7 @@ async function interruptedWithPortTaken(): Promise<{ name: string; firstPort: nu
   return spec;
 }
 
-test('one that is created again fails if a required port was taken meanwhile', async () => {
+test('creating an interrupted topology again fails if a required port was taken meanwhile', async () => {
   const { name, firstPort } = await interruptedWithPortTaken();
   const { code, stderr } = await cli(
     'up',
@@ -154,7 +154,7 @@ test('one that is created again fails if a required port was taken meanwhile', a
   expect(await fixture.leftovers(name)).toEqual([]);
 });
 
-test('one that is created again without a named port says that its ports have moved', {
+test('an interrupted topology that is created again without a named port says that its ports have moved', {
   tags: ['release'],
 }, async () => {
   const { name, firstPort } = await interruptedWithPortTaken();

@@ -78,7 +78,7 @@ test('a node that is disconnected is out of reach until it is connected again', 
   await expect.poll(() => dial(nodeAt(0), nodeAt(1)), { timeout: 30_000 }).toBe(String(nodeAt(1).port));
 });
 
-test('it is there again after a restart by someone else, and finds a node that is added', {
+test('the relay runs again after an outside restart, and reaches a node that is added', {
   tags: ['release'],
   timeout: 180_000,
 }, async () => {
@@ -91,7 +91,7 @@ test('it is there again after a restart by someone else, and finds a node that i
   expect(await dial(added, nodeAt(0))).toBe(String(nodeAt(0).port));
 });
 
-test('without it, as in clusters of earlier releases, search is cut off, and “cli” starts one', {
+test('without the relay, as in clusters of earlier releases, search is reported as cut off, and “cli” starts one', {
   tags: ['release'],
 }, async () => {
   const node = nodeAt(0);

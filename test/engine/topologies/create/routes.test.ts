@@ -61,7 +61,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     return connection;
   };
 
-  test('a data node answers for a snapshot', async () => {
+  test('a query of a data node returns its role', async () => {
     const connection = to(sentinel, 'master', password);
     expect(await queryNode(connection, { kind: 'data', cluster: false }, Date.now, 3000)).toMatchObject({
       kind: 'data',
@@ -93,7 +93,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     await connection.run(['DEL', 'big', 'bin']);
   });
 
-  test('an error is the server’s own; a wrong password is told as such; no password too', async () => {
+  test('an error reply, a wrong password and a missing password are each reported as such', async () => {
     await expect(to(sentinel, 'master', password).run(['NOSUCH'])).rejects.toBeInstanceOf(ServerError);
     const wrong = await to(sentinel, 'master', 'wrong')
       .run(['PING'])
@@ -104,7 +104,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     ).toMatchObject({ kind: 'unreachable', reason: 'auth', cause: expect.stringContaining('NOAUTH') });
   });
 
-  test('a connection that the server closed is known to be, and the next command opens another', async () => {
+  test('after the server has closed a connection, the next query reconnects without waiting for a timeout', async () => {
     const [connection, other] = [to(cluster, 'replica'), to(cluster, 'replica')];
     const id = await connection.run(['CLIENT', 'ID']);
     await other.run(['CLIENT', 'KILL', 'ID', String(id)]);
@@ -116,7 +116,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     expect(performance.now() - since).toBeLessThan(limitMs / 2);
   });
 
-  test('a hundred pipelines at once, then closed: a closed connection says so', async () => {
+  test('a hundred concurrent pipelines get their own replies, and a closed connection rejects commands', async () => {
     const connection = to(cluster, 'master');
     const replies = await Promise.all(
       Array.from({ length: 100 }, (_, i) => connection.batch([['ECHO', String(i)], ['PING']])),
@@ -142,7 +142,7 @@ test('where its port and its address refuse, as in a dev container, a server is 
   connection.close();
 });
 
-test('another server where the container’s should be is told no password, and gets no writes', async () => {
+test('a different server at the container’s address gets no password and no writes', async () => {
   const other = node(cluster, (n) => n.intended === 'master').container;
   const heard: string[] = [];
   const listener = createServer((socket) =>
@@ -166,7 +166,7 @@ test('another server where the container’s should be is told no password, and 
   expect(heard.join('')).toMatch(/^PING\r\n +$/);
 });
 
-test('one program in the container is enough to prove a route for all who connect at once', async () => {
+test('ten simultaneous connections need only one tunnel to verify their route', async () => {
   const found = node(sentinel, (n) => n.intended === 'replica');
   const target = only('published', {
     ...serverTarget(engine, found, async () => ({ password })),

@@ -9,7 +9,7 @@ import { Fixture, node } from '../../../fixtures/fixture';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-test('every slot is told by its master: keys, and what the server is set to count; who refuses is named', async () => {
+test('slot statistics come from each master, with the metrics that it has enabled; one that refuses is named', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:8.1'));
   expect(supportsSlotStats(fixture.get(t.id))).toBe(true);
   const slot = keySlot('user:42');

@@ -21,7 +21,7 @@ const table = async (id: string) =>
 const outcomes = async (id: string) =>
   [...(await table(id))].map(([what, { outcome }]) => `${outcome}: ${what.replace(ONLY, ' …')}`);
 
-test('sentinels: a replica is stopped, a sentinel is there and silent; then the master is stopped too', async () => {
+test('Verify fails the right checks for a stopped replica and a frozen sentinel, and then for a stopped master', async () => {
   const spec = await fixture.spec('sentinel', 'redis:8.0', { downAfterMs: 60_000 });
   const { id, nodes } = await fixture.create(spec);
   const [master, gone, stays] = nodes.filter((n) => n.intended !== 'sentinel') as [

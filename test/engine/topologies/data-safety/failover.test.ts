@@ -43,31 +43,34 @@ onServers('redis:8.8', (image) => {
     ['replication', / is master$/],
     forRelease(['replication', / has received everything/]),
     forRelease(['sentinel', / is master$/]),
-  ])('nothing acknowledged is lost when we stand still in a failover (%s, %s)', async (shape, when) => {
-    const t = await create(shape, image);
-    const old = headOf(t);
-    const count = `redis-cli -p ${old.port} -r 100000000 INCR n > /data/n 2>&1`;
-    await run('docker', ['exec', '-d', requireContainer(old).id, 'sh', '-c', count], { timeoutMs: 10_000 });
-    await expect
-      .poll(async () => Number(await fixture.run(old, 'GET', 'n')), { timeout: 10_000 })
-      .toBeGreaterThan(1000);
-    const stalled = faultAt(when, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500));
-    const result = await runFailover(fixture.monitor, t.id, undefined, stalled).catch(
-      (error: Error) => error,
-    );
-    // It may give up after such a stall, but must not crash.
-    if (result instanceof Error) expect(result).toBeInstanceOf(Failure);
-    const stdout = await run(
-      'docker',
-      ['exec', requireContainer(old).id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
-      { timeoutMs: 10_000 },
-    );
-    const now = await fixture.monitor.queryNodes(t.id);
-    const there = Number(await fixture.run(headOf(now ?? t), 'GET', 'n'));
-    expect(Number(stdout)).toBeGreaterThanOrEqual(1000);
-    // Who reads a counter while it is written sees more, never less.
-    expect(there, String(result)).toBeGreaterThanOrEqual(Number(stdout));
-  });
+  ])(
+    'no acknowledged write is lost when our process stalls during a failover (%s, %s)',
+    async (shape, when) => {
+      const t = await create(shape, image);
+      const old = headOf(t);
+      const count = `redis-cli -p ${old.port} -r 100000000 INCR n > /data/n 2>&1`;
+      await run('docker', ['exec', '-d', requireContainer(old).id, 'sh', '-c', count], { timeoutMs: 10_000 });
+      await expect
+        .poll(async () => Number(await fixture.run(old, 'GET', 'n')), { timeout: 10_000 })
+        .toBeGreaterThan(1000);
+      const stalled = faultAt(when, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500));
+      const result = await runFailover(fixture.monitor, t.id, undefined, stalled).catch(
+        (error: Error) => error,
+      );
+      // It may give up after such a stall, but must not crash.
+      if (result instanceof Error) expect(result).toBeInstanceOf(Failure);
+      const stdout = await run(
+        'docker',
+        ['exec', requireContainer(old).id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
+        { timeoutMs: 10_000 },
+      );
+      const now = await fixture.monitor.queryNodes(t.id);
+      const there = Number(await fixture.run(headOf(now ?? t), 'GET', 'n'));
+      expect(Number(stdout)).toBeGreaterThanOrEqual(1000);
+      // Who reads a counter while it is written sees more, never less.
+      expect(there, String(result)).toBeGreaterThanOrEqual(Number(stdout));
+    },
+  );
 
   testRows<['master' | 'replica']>([['master'], forRelease(['replica'])])(
     'a failover in which the %s stands still for 15 s loses nothing, and leaves a master',
@@ -136,7 +139,7 @@ onServers('redis:8.8', (image) => {
     expect(fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
   });
 
-  test('what a failover leaves whose window died half-way can be repaired, and nothing is lost', async () => {
+  test('a failover that was left half done by a dead window can be repaired without losing keys', async () => {
     const t = await create('replication', image);
     await put(headOf(t), 100);
     await replicated(t);

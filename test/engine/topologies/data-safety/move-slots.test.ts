@@ -35,7 +35,7 @@ const underWay = (target: NodeSnapshot, slot: number): Promise<void> =>
     .toBeGreaterThan(1000);
 
 onEveryServer('redis:8.0', (image) => {
-  test('what a client deletes or changes while the target of a move stands still stays so', async () => {
+  test('keys that a client deletes or changes while the target of a move is paused stay deleted or changed', async () => {
     const t = await create('cluster', image, { ...PATIENT, auth: 'password' });
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);

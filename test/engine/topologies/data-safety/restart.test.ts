@@ -177,7 +177,7 @@ onServers('redis:8.8', (image) => {
     expect(masters.map(({ name }) => name)).toEqual([next?.name]);
   });
 
-  test('the last that has the data in its memory is not restarted', async () => {
+  test('a restart is refused for the last node that has the data in memory', async () => {
     const t = await create('replication', image, { persistence: 'none', replicas: 1 });
     await put(headOf(t), 100);
     await replicated(t);

@@ -108,7 +108,9 @@ test('a master that starts alone comes with a warning if that failover cannot be
   expect(remarks.map(({ what }) => render(what)).join()).toMatch(/-s will promote a replica.*NOPERM/);
 });
 
-test('it stays down if that failover cannot be canceled', { tags: ['release'] }, async () => {
+test('the chosen replica is not started if its pending failover cannot be canceled', {
+  tags: ['release'],
+}, async () => {
   const project = await withChosenReplica('stop');
   await project.says('s', 'ACL SETUSER default -sentinel|reset', /OK/);
   await expect(start(project, 'a', 'b')).rejects.toThrow(
@@ -117,7 +119,9 @@ test('it stays down if that failover cannot be canceled', { tags: ['release'] },
   expect(await project.docker('inspect', '-f', '{{.State.Status}}', project.name('b'))).toBe('exited');
 });
 
-test('it is promoted without its master if the loss is accepted', { tags: ['release'] }, async () => {
+test('the chosen replica is promoted without its master if the loss is accepted', {
+  tags: ['release'],
+}, async () => {
   const project = await withChosenReplica('pause');
   await succeed('unpause', ...replicaIn(project), '--accept-loss');
   await project.says('s', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));

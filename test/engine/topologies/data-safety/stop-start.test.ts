@@ -77,7 +77,7 @@ onServers('redis:8.0', (image) => {
     180_000,
   );
 
-  test('nor does one of a cluster', async () => {
+  test('a killed cluster master without persistence does not come back with fewer keys than its replica', async () => {
     const t = await create('cluster', image, { persistence: 'none' });
     const master = headOf(t);
     await fillSlot(fixture, master, firstSlots(master, 1)[0] ?? 0, 100);
@@ -92,7 +92,7 @@ onServers('redis:8.0', (image) => {
     );
   });
 
-  test('who starts an old master beside a new one is told that there are two', async () => {
+  test('starting an old master beside a new one warns that there are two masters', async () => {
     const t = await create('replication', image);
     const [old, heir] = [headOf(t), replicasOf(t)[0]];
     if (!heir) throw new Error('a replica');
@@ -129,7 +129,7 @@ onServers('redis:8.0', (image) => {
     await keepsAll(t);
   });
 
-  test('who stops the last copy of data that is only in memory is told what is lost', async () => {
+  test('stopping the last copy of data that is only in memory warns of the keys that will be lost', async () => {
     const t = await create('replication', image, { persistence: 'none' });
     const head = headOf(t);
     await put(head, 100);

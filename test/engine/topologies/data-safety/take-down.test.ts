@@ -253,7 +253,7 @@ test('a replica that is only behind by pings still replaces a stopped master', {
   await expect.poll(() => masterNow(t), { timeout: 30_000 }).toBe(replica(t).name);
 });
 
-test('whoever accepts the loss gets the failover to a replica that is behind', async () => {
+test('with acceptLoss, stopping a master lets the sentinels promote a replica that is behind', async () => {
   const t = await create('sentinel', 'redis:8.0', { replicas: 1, ...quickFailover(2000) });
   await cutLink(t, replica(t));
   await put(headOf(t), 100);
@@ -321,7 +321,7 @@ test('a stopped master that the sentinels have replaced accepts no write when it
     .toContain('READONLY');
 });
 
-test('what a restart holds when its process dies is shown, and set back by the repair', async () => {
+test('a replica and sentinels that an interrupted restart has left held back are reported, and a repair releases them', async () => {
   const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
   await cutLink(t, replica(t));
   await put(headOf(t), 100);

@@ -138,7 +138,7 @@ testRows<[Shape, string, Auth, Speech]>([
   forRelease(['cluster', 'redis:7.0', 'password', 'TLS']),
   forRelease(['cluster', 'redis:8.12', 'password', 'plain']),
 ])(
-  'docker-compose up makes the same again: %s, %s, %s, %s',
+  'docker-compose up on the export recreates the topology: %s, %s, %s, %s',
   async (shape, image, auth, speech) => {
     const { made, secrets } = await blueprint(shape, image, auth, speech);
     const issuer =
@@ -167,7 +167,7 @@ testRows<[Shape, string, Auth, Speech]>([
   forRelease(['cluster', 'redis:8.0', 'users', 'TLS']),
   forRelease(['cluster', 'redis:8.12', 'password', 'plain']),
 ])(
-  'the script of commands makes the same again: %s, %s, %s, %s',
+  'the exported script recreates the topology: %s, %s, %s, %s',
   async (shape, image, auth, speech) => {
     const { made, secrets } = await blueprint(shape, image, auth, speech);
     const script = shellScript(made, render);

@@ -47,10 +47,13 @@ testRows<[Shape, string, Partial<Spec>]>([
   ['cluster', 'redis:8.0', { replicasPerMaster: 0, clients: 'host', extraConfig: ['loglevel verbose'] }],
   forRelease(['cluster', 'valkey/valkey:8.1', { auth: 'users', tls: true }]),
   forRelease(['sentinel', 'redis:7.0', { auth: 'users', tls: true, clients: 'host' }]),
-])('what we set ourselves is not taken for a change: %s on %s', async (shape, image, changes) => {
-  const spec = await fixture.spec(shape, image, changes);
-  const { name } = await fixture.create(spec);
-  const { stdout, stderr } = await cli('export', name, '--format', 'topology');
-  expect(JSON.parse(stdout).extraConfig ?? []).toEqual(spec.extraConfig);
-  expect(stderr).not.toMatch(/not included/i);
-});
+])(
+  'an export does not take our own settings for changes by the user: %s on %s',
+  async (shape, image, changes) => {
+    const spec = await fixture.spec(shape, image, changes);
+    const { name } = await fixture.create(spec);
+    const { stdout, stderr } = await cli('export', name, '--format', 'topology');
+    expect(JSON.parse(stdout).extraConfig ?? []).toEqual(spec.extraConfig);
+    expect(stderr).not.toMatch(/not included/i);
+  },
+);

@@ -140,7 +140,9 @@ onEveryServer('redis:8.8', (image) => {
     expectHandover('cluster', image));
 });
 
-test('cluster: handed there and back and there again at once', { tags: ['release'] }, async () => {
+test('cluster: three failovers in quick succession lose no write, and writers wait within the bound', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 4000 }));
   for (let i = 0; i < 3; i++) {
     const seen = await underWrite(fixture.monitor, t.id, 100, (master) =>
@@ -152,7 +154,7 @@ test('cluster: handed there and back and there again at once', { tags: ['release
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('replication: a server that can only refuse writes loses none either, and takes them again', {
+test('replication: a failover that refuses writes instead of pausing them loses none, and restores the setting', {
   tags: ['release'],
 }, async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:7.0'));
@@ -193,7 +195,9 @@ test('a lone sentinel monitors the new master', { tags: ['release'] }, async () 
 describeRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
   '%s: nothing changes and writers go on',
   (shape) => {
-    test('when the replica cannot catch up, and when it is cancelled', { tags: ['docker'] }, async () => {
+    test('a failover that is canceled, or whose replica cannot catch up, leaves the roles unchanged', {
+      tags: ['docker'],
+    }, async () => {
       const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'password' }), {
         password: 'p w"1',
       });
@@ -309,7 +313,7 @@ test('replication: a replica that was stopped meanwhile comes back as one of the
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('cluster: the master is dead and FORCE is voted for; most are dead and only TAKEOVER is left', async () => {
+test('cluster: a dead master is replaced with FORCE, and with TAKEOVER only once most masters are dead', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 15_000 }));
   const [one, two, three] = topologyStructure(t).shards;
   if (!one?.master || !two?.master || !three?.master) throw new Error('three shards');

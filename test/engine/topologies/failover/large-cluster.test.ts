@@ -6,7 +6,7 @@ import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
 
 const { fixture, create } = topologiesPerTest();
 
-test('a failover ends well among so many nodes that most seldom hear from the old master', {
+test('a failover succeeds in a cluster of 15 masters, where most nodes seldom hear from the old master', {
   tags: ['release'],
   timeout: 120_000,
 }, async () => {

@@ -111,7 +111,7 @@ test(
 );
 
 test(
-  'one without is named as a second master to be, but is made a replica when it is started from here',
+  'an old master without a configuration file is reported as not reconfigured, and we start it as a replica',
   DOCKER,
   async () => {
     const { id, master, outcome } = await promoted(false);

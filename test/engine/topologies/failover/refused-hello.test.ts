@@ -6,7 +6,7 @@ import { work } from '../../../fixtures/fixture';
 
 const fixture = new AppFixture();
 
-test('sentinels that accept no hello message from us learn of the new master through it', async () => {
+test('sentinels that reject our hello message still learn of the new master', async () => {
   const topology = await fixture.create(await fixture.spec('sentinel', 'valkey/valkey:9.1', { replicas: 1 }));
   const { shards, sentinels } = topologyStructure(topology);
   for (const sentinel of sentinels) await fixture.run(sentinel, 'ACL', 'SETUSER', 'default', '-publish');

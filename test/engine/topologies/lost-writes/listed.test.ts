@@ -110,7 +110,7 @@ onServers('redis:8.8', (image) => {
   });
 });
 
-test('past the backlog, it says so, starts no synchronization, and diff finds the keys', async () => {
+test('if lost writes exceed the backlog, lost-writes says so and starts no full sync, and diff finds the keys', async () => {
   const changes = { ...QUICK.sentinel, extraConfig: ['repl-backlog-size 16kb'] };
   const { name, master, client, heir } = await unwatched(lab, 'sentinel', 'redis:8.8', changes);
   await succeed('partition', name, master.name);

@@ -13,7 +13,7 @@ test('queries by label see all shards after Docker has restarted a node, and `up
   await data.expectSame();
 });
 
-test('they do after `kill --wait` has waited for a failover', async () => {
+test('queries by label see all shards after “kill --wait” has waited for a failover', async () => {
   const t = await data.fill();
   await data.expectSame();
   await succeed('kill', t.name, ownerOf(t, '{c}').name, '--wait');

@@ -123,7 +123,7 @@ async function madeBefore({ container }: NodeSnapshot): Promise<void> {
   await fixture.monitor.relist();
 }
 
-test('a node of version 1.0.0 is started from here, and by anybody once it is repaired', {
+test('a node from 1.0.0 that loads its modules twice can be started by us, and by Docker once it is repaired', {
   tags: ['release'],
 }, async () => {
   const node = () => {

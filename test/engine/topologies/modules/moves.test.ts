@@ -115,7 +115,7 @@ test('apply asks before it adds or restarts a node', async () => {
   await data.expectSame();
 });
 
-test('a new shard gets all but the rules, and its removal gives all that back', async () => {
+test('a new shard gets the module data, and moving slots to it or removing it drops rules only with consent', async () => {
   const t = await data.fill();
   await succeed('add', t.name, 'shard', '--replicas', '0');
   const added = node(await data.now(), ({ id }) => !t.nodes.some((n) => n.id === id));

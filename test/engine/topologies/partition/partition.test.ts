@@ -76,7 +76,7 @@ testRows<[Shape, string, 'containers' | 'host']>([
   forRelease(['sentinel', 'redis:7.0', 'host']),
   forRelease(['cluster', 'redis:7.0', 'containers']),
 ] as const)(
-  'a split brain of a %s on %s, clients: %s; the backup has every write that the old master acknowledged',
+  'after a split brain of a %s on %s (clients: %s), the backup has every write that the old master acknowledged',
   (shape, image, clients) => splitBrain(shape, image, { clients }),
   120_000,
 );
@@ -86,7 +86,7 @@ testRows<[Shape, Partial<Spec>]>([
   forRelease(['sentinel', { auth: 'users', tls: true, clients: 'host' }]),
   forRelease(['cluster', { auth: 'password', tls: true }]),
 ] as const)(
-  'a split brain of a %s on Redis 8.8, whose image has Perl for routes, with %j',
+  'a split brain of a %s on Redis 8.8, cut with Perl, heals with the old master’s writes in a backup: %j',
   (shape, changes) => splitBrain(shape, 'redis:8.8', changes),
   120_000,
 );

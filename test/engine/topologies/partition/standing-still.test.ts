@@ -89,7 +89,7 @@ testRows<[Shape, 'containers' | 'host', 'after' | 'before', string, 'SIGCONT' | 
   120_000,
 );
 
-test('a master stays paused if healing stands still between the sentinels’ trust and the end of the pause', async () => {
+test('no write is lost if healing stalls before it resumes writes, and the sentinels replace the master meanwhile', async () => {
   const t = await lab.up('sentinel', 'redis:7.0', { clients: 'host', downAfterMs: 4000 });
   const writer = new Writer(headOf(t));
   await lab.partition(t.id, headOf(t));

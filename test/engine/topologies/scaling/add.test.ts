@@ -52,7 +52,7 @@ onServers('redis:8.0', (image) => {
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
-  test('replication: a replica is added, then sentinels, which make it a Sentinel topology; then a fourth', {
+  test('a replication group gains a replica, becomes a Sentinel topology with three sentinels, and gains a fourth', {
     tags: ['release'],
   }, async () => {
     const t = await fixture.create(await fixture.spec('replication', image, { auth: 'password' }), {

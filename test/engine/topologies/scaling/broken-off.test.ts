@@ -41,7 +41,7 @@ const passes = async (monitor: EngineMonitor, id: string) =>
     (await verifyTopology({ monitor, operation: work() }, id)).filter((c) => c.outcome !== 'passed'),
   ).toEqual([]);
 
-test('cluster: an addition that is cancelled when its nodes have met leaves nothing and nobody who knows them', async () => {
+test('cluster: a canceled addition leaves no containers, and the other nodes forget the new ones', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
   for (const at of ['Starting', 'synchronizes', 'Checking']) {
     const cancelled = work((step, cancel) => step.includes(at) && cancel());
@@ -84,7 +84,7 @@ test('an addition that fails because the master has died keeps the copy of its d
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('what another window has added completely is not removed as unfinished', {
+test('removing an addition as unfinished is refused if another window has completed it', {
   tags: ['release'],
 }, async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
@@ -104,7 +104,7 @@ test('what another window has added completely is not removed as unfinished', {
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('a window that dies while adding leaves what another can finish, or remove', {
+test('an addition that a dead window has left can be finished or removed by another window', {
   tags: ['release'],
 }, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:8.1'));
@@ -148,7 +148,7 @@ test('a window that dies while adding leaves what another can finish, or remove'
   expect(await fixture.leftovers(t.id)).toEqual([]);
 });
 
-test('the node with the mark of completeness goes, and the topology stays complete for every window', async () => {
+test('after its first node, which marks it as complete, is removed, a topology is still complete in every window', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   const first = node(t, (n) => n.index === 0);
   await removeNode(

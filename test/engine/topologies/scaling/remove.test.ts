@@ -86,7 +86,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
-  test('sentinel: a replica, the master and a sentinel go, and all agree each time', {
+  test('sentinel: after removing a replica, the master and a sentinel, the remaining nodes agree each time', {
     tags: ['core'],
   }, async () => {
     const t = await fixture.create(await fixture.spec('sentinel', image, { replicas: 3, auth: 'password' }), {

@@ -191,7 +191,7 @@ test('slots can be moved key by key after their atomic migration was canceled', 
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('what a server refuses is moved key by key, with its words', async () => {
+test('if a server refuses an atomic migration, slots move key by key, and a remark quotes its error', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 }));
   await fill(fixture.monitor, t, KEYS);
   const [from, to] = [master(t, 0), master(t, 1)];

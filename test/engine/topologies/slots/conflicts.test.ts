@@ -16,7 +16,7 @@ const KEYS = 2;
 const BIG = 3_000_000;
 
 onEveryServer('redis:7.0', (image) => {
-  test('a key on both sides, big keys and keys that are no text', async () => {
+  test('a move stops at a key that differs on both sides, and handles big keys and binary key names', async () => {
     const t = await fixture.create(await fixture.spec('cluster', image));
     await fill(fixture.monitor, t, KEYS);
     const [from, to] = [master(t, 0), master(t, 1)];

@@ -26,7 +26,7 @@ const KEYS = 4;
 const PASSWORD = 'p "w\\d';
 
 onEveryServer('valkey/valkey:9.1', (image) => {
-  test('500 slots of two masters go to the third key by key, a client working all the while', {
+  test('500 slots move key by key from two masters to the third while a client keeps working', {
     tags: ['core'],
   }, async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { auth: 'password' }), {

@@ -79,7 +79,7 @@ testRows<[Server, MigrationMethod, RegExp]>([
   300_000,
 );
 
-test('a source gets few calls at a time, a lost one is repeated, and our own delay is not reported as its', async () => {
+test('a source gets few MIGRATE calls at a time, a lost call is repeated, and our own stall is not blamed on it', async () => {
   const { t, move } = await prepare('redis:8.0', 'keyByKey');
   const DELAY_MS = 5000;
   const calls = { made: 0, waiting: 0, most: 0 };

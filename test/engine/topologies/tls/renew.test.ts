@@ -47,7 +47,7 @@ async function shown({ container }: NodeSnapshot): Promise<X509Certificate> {
   });
 }
 
-test('certificates that end, or are for other addresses, are found and renewed: data nodes while they run', async () => {
+test('expiring certificates and those for other addresses are reported and renewed, on data nodes without a restart', async () => {
   const spec = await fixture.spec('sentinel', 'redis:8.0', {
     tls: true,
     replicas: 1,

@@ -47,7 +47,7 @@ async function trustedBy(id: string): Promise<string> {
 }
 
 onServers('valkey/valkey:9.1', (image) => {
-  test('cluster: made, proven, handed over, resharded, shrunk and grown; nobody gets in without TLS', async () => {
+  test('a TLS cluster can be created, failed over, resharded, shrunk and grown, and refuses clients without TLS', async () => {
     const spec = await fixture.spec('cluster', image, { auth: 'password', tls: true });
     const t = await fixture.create(spec, { password });
     expect(t.nodes.map((n) => n.answer.kind)).toEqual(Array(6).fill('data'));
@@ -108,7 +108,7 @@ onServers('valkey/valkey:9.1', (image) => {
     await removeTopology(fixture.monitor, t.id, work());
   });
 
-  test('replication becomes Sentinel; the master is killed, and all come back', {
+  test('a TLS replication group becomes a Sentinel topology, and recovers after its master is killed', {
     tags: ['release'],
     timeout: 120_000,
   }, async () => {
@@ -185,7 +185,7 @@ test.each(['sentinel', 'cluster'] as const)(
   },
 );
 
-test('another window knows the authority without having made it; a topology without TLS is left as it is', async () => {
+test('another window connects with a topology’s CA certificate, and a topology without TLS has none', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { tls: true }));
   const other = new Fixture();
   try {

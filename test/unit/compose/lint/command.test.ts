@@ -18,7 +18,7 @@ test('a problem has its place, severity, rule and cure, and the summary has the 
   expect(code).toBe(1);
 });
 
-test('--json has the same', async () => {
+test('--json gives each problem’s position, severity, rule and cure, and the totals', async () => {
   const problem = { rule: 'master-address', severity: 'error', file: 'a/compose.yaml', line: 6, column: 29 };
   expect(await new Folder({ 'a/compose.yaml': BROKEN }).json()).toMatchObject({
     projects: [
@@ -175,7 +175,7 @@ describe('--format github', () => {
     ]);
   });
 
-  test('escapes what the runner would take for its own', () => {
+  test('escapes text that the runner would read as a workflow command', () => {
     expect(GITHUB_LINT_FORMAT.unreadable({ file: '5%:x', message: '%0A, a: b' })).toMatch(
       /5%25%3Ax::5%25:x: error: %250A, a: b$/,
     );

@@ -17,7 +17,7 @@ test('--fix lists the files and reasons, and says if no Compose has checked them
   );
 });
 
-test('it warns before a server with saved keys becomes a replica', async () => {
+test('--fix warns before a server with saved keys becomes a replica', async () => {
   const content = `${BROKEN}    volumes: [data:/data]\nvolumes: {data: {}}\n`;
   const { stdout } = await new Folder({ 'compose.yaml': content }).lint('--fix');
   expect(stdout).toMatch(/▲ If replica has saved keys/);

@@ -136,7 +136,7 @@ test.each([
       ],
     }),
   },
-])('one that is harmless or meant is left alone: %#', (marked) => {
+])('an invisible character that is harmless or intended is not reported: %#', (marked) => {
   for (const char of ['\u00a0', '\u3000']) {
     const files = replaced(marked, { '·': char });
     expect(found(files)).toEqual([]);

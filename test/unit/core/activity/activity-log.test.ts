@@ -27,7 +27,7 @@ const note = (n: number, change: Partial<ActivityEvent> = {}): ActivityEvent => 
 const said = (activity: ActivityLog, most = 10) => activity.latest(most).map((e) => render(e.what));
 
 describe('what is kept', () => {
-  test('never more than its limit; who follows it is told what went', () => {
+  test('beyond the limit, the oldest entry is dropped and listed among the changes as removed', () => {
     const activity = new ActivityLog();
     for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) activity.add(note(n));
     const [oldest] = activity.latest(MAX_ACTIVITY_ENTRIES);
@@ -39,7 +39,7 @@ describe('what is kept', () => {
     expect(change.changed.map((e) => render(e.what))).toEqual([`number ${MAX_ACTIVITY_ENTRIES}`]);
   });
 
-  test('not longer than a day', () => {
+  test('entries are dropped after a day', () => {
     const activity = new ActivityLog();
     activity.add(note(1));
     activity.add(note(2));
@@ -47,7 +47,7 @@ describe('what is kept', () => {
     expect(said(activity)).toEqual(['number 2', 'number 3']);
   });
 
-  test('drills for as long as there are not too many of them, whatever comes after them', () => {
+  test('drills stay up to their own limit, however many other entries come after them', () => {
     const activity = new ActivityLog();
     const drilled = (n: number) => note(n, { drill: { at: n } as DrillReport });
     for (let n = 0; n <= MAX_DRILLS; n++) activity.add(drilled(n));
@@ -63,7 +63,7 @@ describe('what is kept', () => {
     expect(activity.latest(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
   });
 
-  test('no more steps in one failover than any failover has', { tags: ['long'] }, () => {
+  test('one failover keeps at most 150 steps', { tags: ['long'] }, () => {
     const activity = new ActivityLog();
     const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
     for (let n = 0; n < 5000; n++) activity.add(note(n, { at: n, part }));
@@ -88,7 +88,7 @@ describe('putting together', () => {
     expect(activity.changesSince(revision).removed).toEqual([absorbed?.id]);
   });
 
-  test('a trouble that was over has caused nothing', () => {
+  test('a failure from which the node has recovered is not the cause of a later failover', () => {
     const activity = new ActivityLog();
     activity.add(cause(1));
     activity.add(note(2, { part: { role: 'recovery', shard: 0, node: 't/n0' } }));
@@ -97,7 +97,7 @@ describe('putting together', () => {
     expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(3);
   });
 
-  test('the next failover of a shard is another one', () => {
+  test('a second failover of the same shard is a separate entry', () => {
     const activity = new ActivityLog();
     activity.add(begin(1));
     activity.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
@@ -109,7 +109,7 @@ describe('putting together', () => {
     ]);
   });
 
-  test('an operation that leads one says what came of it', () => {
+  test('the result of the operation that led a failover becomes the headline of its entry', () => {
     const activity = new ActivityLog();
     activity.add(begin(1));
     activity.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
@@ -126,7 +126,7 @@ describe('putting together', () => {
 });
 
 describe('following along', () => {
-  test('applying each change to what was there gives what is there', () => {
+  test('a page that applies the changes ends up with the same entries as the log', () => {
     const [recording] = RECORDINGS;
     if (!recording) throw new Error('no recording');
     const page = new Map<string, unknown>();
@@ -140,7 +140,7 @@ describe('following along', () => {
     }
   });
 
-  test('what was restored stands before, and is not doubled', () => {
+  test('restored entries come before newer ones, and restoring them twice adds nothing', () => {
     const [old, activity] = [new ActivityLog(), new ActivityLog()];
     old.add(note(1));
     old.add(note(2));
@@ -151,7 +151,7 @@ describe('following along', () => {
   });
 });
 
-test('an entry survives storage and messages; what is none of ours is refused', () => {
+test('an entry is still valid after a JSON round trip, and malformed ones are refused', () => {
   const entries = RECORDINGS.flatMap((r) => play(r).latest(200));
   expect(JSON.parse(JSON.stringify(entries)).every(isActivityEntry)).toBe(true);
   const [good] = JSON.parse(JSON.stringify(entries));

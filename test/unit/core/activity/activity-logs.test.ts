@@ -66,7 +66,7 @@ test('events, answers and operations of ours go into one activity, and those who
   expect(told).toHaveBeenLastCalledWith('t');
 });
 
-test('an operation is one entry: begun, with what the engine tells meanwhile, and ended', () => {
+test('an operation is one entry from start to end, with the engine’s events meanwhile as its steps', () => {
   const { activityLogs, happen } = setUp();
   const end = activityLogs.beginOperation('t', {
     what: text('Pausing'),
@@ -81,7 +81,7 @@ test('an operation is one entry: begun, with what the engine tells meanwhile, an
   expect(entry?.steps?.map((s) => render(s.what))).toEqual(['n0 paused']);
 });
 
-test('a node that the engine says is ending is not also told to be silent', () => {
+test('a node that the engine is stopping is not also reported as not responding', () => {
   const { store, happen, said } = setUp();
   happen('kill');
   store.setNodes('t', [observed(0, { kind: 'unreachable', since: 1, cause: 'closed', reason: 'timeout' })]);
@@ -91,7 +91,7 @@ test('a node that the engine says is ending is not also told to be silent', () =
   expect(said()).toEqual(['n0 stopped']);
 });
 
-test('a node that was disconnected from its network is not also told to be silent', () => {
+test('a node that was disconnected from its network is not also reported as not responding', () => {
   const { store, happen, said } = setUp();
   happen('network disconnect');
   store.setNodes('t', [cutOff(observed(0, master()))]);
@@ -100,13 +100,13 @@ test('a node that was disconnected from its network is not also told to be silen
   expect(said()).toEqual(['n0 was disconnected from its network', 'n0 was reconnected to its network']);
 });
 
-test('network events name no node: it is found by its container', () => {
+test('a network event, which names no node, is assigned to a node by its container', () => {
   const { happen, said } = setUp();
   happen('network disconnect', { topology: undefined, node: undefined, containerName: '' });
   expect(said()).toEqual(['n0 was disconnected from its network']);
 });
 
-test('what happens to a container with several servers is told of each, in its own topology', () => {
+test('an event of a container with several servers is recorded for each, in its own topology', () => {
   const { store, happen, said, activityLogs } = setUp();
   const inIt = (n: number) => {
     const node = observed(n, master());
@@ -121,7 +121,7 @@ test('what happens to a container with several servers is told of each, in its o
   expect(entry?.nodes).toEqual(['u/n5', 'u/n6']);
 });
 
-test('nothing is told while a topology is made, or of one that nobody knows', () => {
+test('nothing is recorded for a topology that is being created, or for an unknown one', () => {
   const { happen, said, activityLogs } = setUp('creating');
   happen('start');
   happen('start', { topology: 'other', containerId: 'x' });
@@ -150,7 +150,7 @@ test('a container that takes the place of another is its node; one made from a c
   expect(said()).toEqual(['n0 paused']);
 });
 
-test('after the end nothing is heard any more', () => {
+test('after dispose, no listener is left and no event is recorded', () => {
   const { store, activityLogs, happen, listeners, said } = setUp();
   activityLogs.dispose();
   happen('pause');
@@ -284,7 +284,7 @@ test('storage: what is malformed is left out; topologies gone for a day are drop
   ]);
 });
 
-test('nudges are gathered, and one that comes meanwhile is not lost', () => {
+test('requests in quick succession are debounced into one, and one that comes meanwhile is not lost', () => {
   const asked: number[] = [];
   const nudges = new Debouncer(() => asked.push(Date.now() - 1_000_000_000));
   for (let i = 0; i < 5; i++) nudges.schedule('t', Date.now());

@@ -24,11 +24,11 @@ function after(
 
 const die = (exitCode: number) => ({ action: 'die', exitCode });
 
-test('a stop is one entry, not a signal, a death and a stop', () => {
+test('the kill, die and stop events of one stop become a single entry', () => {
   expect(after('kill', die(0), 'network disconnect', 'stop')).toEqual(['engine: n0 stopped']);
 });
 
-test('a kill, a crash, a signal and the kernel are told apart', () => {
+test('a kill, a crash, a signal and an out-of-memory kill each get their own wording', () => {
   expect(after('kill', die(137), 'network disconnect')).toEqual(['engine: n0 was killed (exit code 137)']);
   expect(after(die(1))).toEqual(['engine: n0 exited (exit code 1)']);
   expect(after('kill', die(143))).toEqual(['engine: n0 was terminated by a signal (exit code 143)']);
@@ -38,14 +38,14 @@ test('a kill, a crash, a signal and the kernel are told apart', () => {
   expect(after('kill')).toEqual(['engine: n0 was sent a signal']);
 });
 
-test('a restart is a stop and a start; every end and every start touches the network, which is not told', () => {
+test('a restart is recorded as a stop and a start, without the network events that come with them', () => {
   expect(after('kill', die(0), 'network disconnect', 'stop', 'network connect', 'start', 'restart')).toEqual([
     'engine: n0 stopped',
     'engine: n0 started',
   ]);
 });
 
-test('a running container that is cut off its network is told', () => {
+test('disconnecting a running container from its network and reconnecting it are both recorded', () => {
   expect(after('start', 'network disconnect', 'network connect')).toEqual([
     'engine: n0 started',
     'engine: n0 was disconnected from its network',
@@ -53,7 +53,7 @@ test('a running container that is cut off its network is told', () => {
   ]);
 });
 
-test('pause, unpause, create and destroy are told; names of health checks are not', () => {
+test('pause, unpause, create and destroy are recorded; health checks and renames are not', () => {
   expect(after('create', 'start', 'pause', 'unpause', 'health_status: healthy', 'rename', 'destroy')).toEqual(
     [
       'engine: n0: container created',

@@ -85,13 +85,13 @@ describe('a resynchronization', () => {
     expect((await resynchronized([ASKS, ACCEPTED]))[0]).toMatch(/: partial resynchronization, 0 B$/);
   });
 
-  test('of another client, such as a backup, is not told of a replica', async () => {
+  test('of another client, such as a backup, is not attributed to a replica', async () => {
     expect(
       await resynchronized(['Replica 10.0.0.1:<unknown-replica-port> asks for synchronization']),
     ).toEqual([]);
   });
 
-  test('that the log lacks is told by the counters alone', async () => {
+  test('that is missing from the log is reported from the counters alone', async () => {
     const counted = ['n0 served resynchronizations: 1 full, 0 partial'];
     expect(await resynchronized(undefined)).toEqual(counted);
     expect(await resynchronized([ASKS, ACCEPTED], 500)).toEqual(counted);
@@ -134,11 +134,11 @@ describe('the choice of a replica', () => {
     [{}, 'smallest run id'],
     [{ priority: 0 }, 'only candidate'],
     [{ priority: 1, flags: ['s_down'] }, 'only candidate'],
-  ])('against %j is for the %s', async (rival, reason) => {
+  ])('against a rival with %j is explained as: %s', async (rival, reason) => {
     expect((await why(rival))[0]).toContain(reason);
   });
 
-  test('has no reason if the other should have won, or if the offsets may have been others', async () => {
+  test('gets no explanation if the rival should have won, or if the offsets may have changed since', async () => {
     expect(
       await Promise.all([
         why({ priority: 1 }),
@@ -149,7 +149,7 @@ describe('the choice of a replica', () => {
   });
 });
 
-test('a sentinel is told to have got only its own votes of this epoch, and none if it was ordered to lead', async () => {
+test('a leader’s vote count has only its own votes of this epoch, and a requested failover has no count', async () => {
   const peer = { ip: '', port: 0, runId: '', flags: [], lastHelloMs: 0 };
   const leader = observed(3, { ...sentinel({ otherSentinels: [peer, peer] }), myId: 'me' } as NodeAnswer);
   const line = '+elected-leader master t 10.0.0.2 6379';

@@ -77,7 +77,7 @@ describe('what happens to several nodes together', () => {
     expect(new Set(entry.steps?.map((s) => s.id)).size).toBe(6);
   });
 
-  test('is told as it ended: the signal that stops a server is no entry of its own', () => {
+  test('shows only the final state: the signal that stops a server is no entry of its own', () => {
     const activity = new ActivityLog();
     for (let n = 0; n < 3; n++) tell(activity, 'kill', n, 1000 + n);
     expect(shown(activity)).toEqual(['3 nodes were sent a signal']);
@@ -88,7 +88,7 @@ describe('what happens to several nodes together', () => {
     expect(newest(activity)).toMatchObject({ severity: 'warning', nodes: [id(0), id(1), id(2)] });
   });
 
-  test('is not together after a pause, and a node that starts twice does not count twice', () => {
+  test('is not grouped across a gap of seconds, and a node that starts twice does not count as two', () => {
     const activity = new ActivityLog();
     tell(activity, 'start', 0, 1000);
     tell(activity, 'start', 1, 4500);
@@ -98,7 +98,7 @@ describe('what happens to several nodes together', () => {
     expect(shown(activity)).toEqual(['n0 started', 'n1 started', 'n1 exited (exit code 0)', 'n1 started']);
   });
 
-  test('gives up what led to a failover; the others stay', () => {
+  test('loses the event that caused a failover to the failover’s entry, and keeps the others', () => {
     const activity = new ActivityLog();
     for (let n = 0; n < 3; n++) tell(activity, 'pause', n, 1000, n);
     const before = newest(activity).id;
@@ -110,7 +110,7 @@ describe('what happens to several nodes together', () => {
 });
 
 describe('an operation', () => {
-  test('has what the engine tells of its nodes as steps, also the last word after its end', () => {
+  test('has the engine’s events for its nodes as steps, including one that arrives just after its end', () => {
     const activity = new ActivityLog();
     const begun = operation(1000, ['end'], [0, 1]);
     activity.add(begun);
@@ -127,7 +127,7 @@ describe('an operation', () => {
     ]);
   });
 
-  test('takes neither other nodes, nor other happenings, nor what comes long after', () => {
+  test('does not take as steps the events of other nodes, of other kinds, or from long after its end', () => {
     const activity = new ActivityLog();
     const begun = operation(1000, ['end'], [0]);
     activity.add(begun);
@@ -149,7 +149,7 @@ describe('an operation', () => {
     expect(sortEntries(activity.latest(200))[0]).toBe(newest(activity));
   });
 
-  test('keeps what it did when that led to a failover', () => {
+  test('keeps its step when that step is also listed as the cause of a failover', () => {
     const activity = new ActivityLog();
     activity.add(operation(1000, ['end'], [0]));
     tell(activity, 'die', 0, 1100);
@@ -160,7 +160,7 @@ describe('an operation', () => {
   });
 });
 
-test('what nodes report after each start is part of it; later, it is told by itself', () => {
+test('what nodes report soon after a start is a step of that operation; a later report is its own entry', () => {
   const activity = new ActivityLog();
   const reported = (at: number, about: string): ActivityEvent => ({
     at,

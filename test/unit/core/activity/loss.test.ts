@@ -11,7 +11,7 @@ const stored = (activity: ActivityLog) =>
 
 const marks = (activity: ActivityLog) => activity.latest(10).map(({ loss }) => loss);
 
-test('a loss that one window has seen waits in the next, and stays dismissed in all', () => {
+test('a loss that one window has recorded is new in the next, and once dismissed stays dismissed in all', () => {
   const first = new ActivityLog('.a');
   const second = new ActivityLog('.b');
   const loss = {

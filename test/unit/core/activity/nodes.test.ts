@@ -37,13 +37,13 @@ const changed = (answer: NodeAnswer, change: Record<string, unknown>): NodeAnswe
     ? ({ ...answer, replication: { ...answer.replication, ...change } } as NodeAnswer)
     : answer;
 
-test('the first look tells nothing; nor does one that shows the same', () => {
+test('the first poll records nothing, nor does a poll that shows the same state', () => {
   const w = watch();
   expect(w.round({ 0: master(100, [[1, 100]]), 1: replica(0) })).toEqual([]);
   expect(w.round({ 0: master(200, [[1, 200]]), 1: replica(0) })).toEqual([]);
 });
 
-test('a node that does not answer is told with the cause, and that it answers again', () => {
+test('a node that stops responding is recorded once with the cause, and again when it responds', () => {
   const w = watch();
   w.round({ 0: master(), 1: replica(0) });
   w.round({ 1: silent });
@@ -54,7 +54,7 @@ test('a node that does not answer is told with the cause, and that it answers ag
   ]);
 });
 
-test('one that was stopped need not answer', () => {
+test('a stopped node that does not respond yet after its start is not recorded', () => {
   const w = watch();
   w.round({ 0: master(), 1: replica(0) });
   w.round({ 1: off });
@@ -62,7 +62,7 @@ test('one that was stopped need not answer', () => {
   expect(w.round({ 1: replica(0) })).toEqual([]);
 });
 
-test('links: lost while the master answers, linked again, copying', () => {
+test('a replica’s lost link, its full synchronization and its reconnection are each recorded', () => {
   const w = watch();
   w.round({ 0: master(), 1: replica(0) });
   w.round({ 1: changed(replica(0, 'down'), { syncInProgress: true }) });
@@ -73,14 +73,14 @@ test('links: lost while the master answers, linked again, copying', () => {
   ]);
 });
 
-test('a link to a master that is stopped goes without saying', () => {
+test('a lost link to a master that is stopped is not recorded', () => {
   const w = watch();
   w.round({ 0: master(), 1: replica(0) });
   w.round({ 0: off });
   expect(w.round({ 1: replica(0, 'down') })).toEqual([]);
 });
 
-test('a promotion by hand is one entry: who, and who follows', () => {
+test('a manual promotion is one failover entry, with the new master and its followers as steps', () => {
   const w = watch();
   w.round({ 0: master(), 1: replica(0), 2: replica(0) });
   w.round({ 0: silent });
@@ -94,7 +94,7 @@ test('a promotion by hand is one entry: who, and who follows', () => {
   ]);
 });
 
-test('a master that hands back follows its former master anew, although its link takes a moment', () => {
+test('after a failback, the demoted master is recorded as following again, although its link takes a moment', () => {
   const w = watch();
   w.round({ 0: master(), 1: replica(0) });
   w.round({ 1: master(), 0: replica(1) });
@@ -121,7 +121,7 @@ test.each([
   expect(w.round({ 1: serving(2), 0: replica(1) }, passed)).toContain(line);
 });
 
-test('a master that handed over and follows is the end of it; one that was dead is another story', () => {
+test('the old master’s demotion is a step of the failover after a handover, but its own entry after an outage', () => {
   const handed = watch();
   handed.round({ 0: master(), 1: replica(0) });
   handed.round({ 1: master() });
@@ -138,7 +138,7 @@ test('a master that handed over and follows is the end of it; one that was dead 
   expect(dead.round({ 0: replica(1) }).at(-1)).toBe('role: n0 follows n1');
 });
 
-test('what changed while nobody looked is told, but is no failover that could be timed', () => {
+test('roles that changed during a long gap in polling are recorded as role changes, not as a timed failover', () => {
   const w = watch();
   w.round({ 0: master(), 1: replica(0) });
   expect(w.round({ 0: replica(1), 1: master() }, 3_600_000)).toEqual([
@@ -147,7 +147,7 @@ test('what changed while nobody looked is told, but is no failover that could be
   ]);
 });
 
-test('a new replication id is not told when the first replica causes it', () => {
+test('a new replication id is not recorded when the first replica causes it', () => {
   const w = watch();
   w.round({ 0: master() });
   expect(w.round({ 0: changed(master(100, [[1, 100]]), { replicationId: 'other' }) })).toEqual([]);
@@ -183,7 +183,7 @@ test('a lost link that came back is no cause of a later failover', () => {
   ]);
 });
 
-test('a new replication history of a master that has had replicas is told', () => {
+test('a new replication id of a master that has had replicas is recorded', () => {
   const w = watch();
   w.round({ 0: master(100, [[1, 100]]) });
   w.round({ 0: master() });

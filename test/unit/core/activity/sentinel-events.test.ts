@@ -39,7 +39,7 @@ const say = (channel: string, payload: string) => {
   for (const socket of sockets) socket.write(message(channel, payload));
 };
 
-test('tells what is published, connects again after a break, and ends with its connection', async () => {
+test('the watch passes on published events, reconnects after a break, and closes its connection when disposed', async () => {
   const onMessage = vi.fn();
   const onTrouble = vi.fn();
   const watch = watchSentinel(target(), { onMessage, onError: onTrouble });
@@ -61,7 +61,7 @@ test('tells what is published, connects again after a break, and ends with its c
   expect(onTrouble).toHaveBeenCalledOnce();
 });
 
-test('nothing listens: it is told, tried again ever more seldom, and ends when asked to', async () => {
+test('if nothing listens, the watch reports the error and retries with growing pauses until it is disposed', async () => {
   const times: number[] = [];
   const onTrouble = vi.fn(() => times.push(performance.now()));
   const nowhere = { ...target(), published: { host: '127.0.0.1', port: 1 } };
@@ -75,7 +75,7 @@ test('nothing listens: it is told, tried again ever more seldom, and ends when a
   expect(times.length).toBe(3);
 });
 
-test('disposed of while it connects, it leaves nothing behind', async () => {
+test('a watch that is disposed while it connects leaves no socket open and reports no error', async () => {
   const onTrouble = vi.fn();
   const connected = once(server, 'connection');
   watchSentinel(target(), { onMessage: vi.fn(), onError: onTrouble }).dispose();

@@ -40,7 +40,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
     ]);
   });
 
-  test('tells the one of the killed master from its cause to its last step', () => {
+  test('lists every step of the killed master’s failover, from its cause to its completion', () => {
     expect(killed && gist(read(killed))).toEqual([
       `failover: ${old} → ${promoted}: a new master after T`,
       `${old} was killed (exit code 137)`,
@@ -80,7 +80,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
     expect(offsets).toEqual([...offsets].sort((a, b) => a - b));
   });
 
-  test('can be heard half-way: what is not known yet is said to be so', () => {
+  test('shows a warning that there is no new master yet when it is played only half-way', () => {
     const tried = recording.messages.find(([, , channel]) => channel === '+try-failover');
     const half = play(recording, tried?.[1])
       .latest(10)
@@ -115,7 +115,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
     expect(all).not.toMatch(/\d+\.\d+\.\d+\.\d+|[0-9a-f]{16}/);
   });
 
-  test('hands over without a cause when it was asked for', () => {
+  test('shows a requested failover without a failure as its cause', () => {
     const told = byHand ? read(byHand) : [];
     expect(gist(told).slice(0, 2)).toEqual([
       `failover: ${promoted} → ${old}: failed over within T`,
@@ -136,7 +136,7 @@ describe('single messages', () => {
   };
   const about = `master sessions ${m.container?.ip} ${m.port}`;
 
-  test('are taken apart', () => {
+  test('are parsed into instance, address, master name and the rest', () => {
     expect(
       parseSentinelMessage('+sdown', 'slave 10.0.0.3:6380 10.0.0.3 6380 @ m 10.0.0.2 6379'),
     ).toMatchObject({
@@ -157,7 +157,7 @@ describe('single messages', () => {
     expect(parseSwitchMaster('nonsense')).toBeUndefined();
   });
 
-  test('that nobody has words for are given in their own', () => {
+  test('that are unknown or malformed are shown verbatim', () => {
     expect(say(new ActivityLog(), '+something-new', 'with <b>words</b>')).toEqual([
       'sentinel: sentinel-1: +something-new with <b>words</b>',
     ]);
@@ -169,7 +169,7 @@ describe('single messages', () => {
     ]);
   });
 
-  test('of the same by several are told once; what ended in between is told anew', () => {
+  test('that several sentinels send alike are one entry; a state that ends and returns is a new entry', () => {
     const activity = new ActivityLog();
     say(activity, '+sdown', about, 1000);
     say(activity, '+sdown', about, 1100, s2);
@@ -180,7 +180,7 @@ describe('single messages', () => {
     expect(say(activity, '+sdown', about, 3000).length).toBe(3);
   });
 
-  test('of all sentinels do not list them', () => {
+  test('that every sentinel sends say “All sentinels” instead of listing them', () => {
     const activity = new ActivityLog();
     say(activity, '+sdown', about, 1000, s2);
     say(activity, '+sdown', about, 1100, s1);
@@ -199,7 +199,7 @@ describe('single messages', () => {
     expect(activity.latest(1)[0]?.severity).toBe('error');
   });
 
-  test('hello, epochs and what roles were reported are not told; tilt is', () => {
+  test('hello messages, new epochs and role reports are not recorded, but TILT mode is', () => {
     const activity = new ActivityLog();
     say(activity, '__sentinel__:hello', 'x');
     say(activity, '+new-epoch', '7');

@@ -51,7 +51,7 @@ const said = (activity: ActivityLog): string[] => activity.latest(50).map(({ wha
 
 const healthy = topology('replication', [observed(0, master(100, [[1, 100]])), observed(1, replica(0))]);
 
-test('a link that breaks after a planned failover is closed in sight, and does not time the next outage', () => {
+test('a link that breaks after a planned failover gets its own entries, and does not time the next outage', () => {
   const activity = activityOf(
     begin(1000, true),
     promotion(1100, 't/n1', 't/n0'),
@@ -82,7 +82,7 @@ test('an outage is timed from the kill, also when the command line’s entry has
   expect(said(window)).toEqual(['operation told', 'n0 → n1: a new master after 5.4 s']);
 });
 
-test('an election that came to nothing is over when its master fails again', () => {
+test('an election without a result is marked as aborted when its master fails again', () => {
   const activity = activityOf(
     engine(1000, 'pause', 'n0'),
     begin(4000, false),
@@ -94,7 +94,7 @@ test('an election that came to nothing is over when its master fails again', () 
   expect(said(activity)).toEqual(['Failover of n0 aborted', 'n0 → n1: a new master after 4.0 s']);
 });
 
-test('a promotion that the command line polls only after a pause is still of its failover', () => {
+test('a promotion that the command line polls only after a pause still belongs to its failover’s entry', () => {
   const late = event(1100, 'role t/n1', 'master', {
     isExact: true,
     part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0', afterPause: true },

@@ -33,7 +33,7 @@ const old = {
 } as unknown as Dockerode.ContainerInspectInfo;
 
 describe('a container in the place of another', () => {
-  it('is the same in everything, unnamed volumes included, but for its own id as a name', () => {
+  it('has the same settings and volumes, unnamed ones included, but not the old id as its host name', () => {
     const { Hostname, HostConfig, NetworkingConfig, Env, Labels, Cmd } = cloneCreateOptions(old, {});
     expect(Hostname).toBeUndefined();
     expect({ Env, Labels, Cmd }).toEqual({ Env: ['A=b'], Labels: { mine: 'yes' }, Cmd: old.Config.Cmd });
@@ -87,7 +87,7 @@ describe('a container in the place of another', () => {
     expect(Object.keys(ExposedPorts ?? {})).toEqual(['6379/tcp', '7000/tcp']);
   });
 
-  it('does not exist if the old one would be deleted when it stops: nothing is asked of its server', async () => {
+  it('is refused, before the server is touched, if the old container was started with --rm', async () => {
     const temporary = { ...old, HostConfig: { ...old.HostConfig, AutoRemove: true } };
     const docker = { getContainer: () => ({ inspect: async () => temporary }) };
     const untouched = async () => expect.unreachable();

@@ -100,7 +100,7 @@ test('a list is asked for again if Podman fails it because a container was remov
   expect(await listHeldPorts(engine)).toEqual([]);
 });
 
-test('the words of the engine come without wrapping, the status can still be asked', async () => {
+test('a failure quotes the engine’s message without its wrapping, and keeps the HTTP status', async () => {
   answer = { status: 404, body: '{"message":"No such container: abc"}' };
   const failure = await failureOf(startContainer(engine, 'abc'));
   expect(failure.message).toBe('Container abc could not be started: No such container: abc');

@@ -121,7 +121,7 @@ test('a node has no label of helpers from its image, and a container is no helpe
   ]);
 });
 
-test('so it is not among those that are removed with the topology', async () => {
+test('a container with labels from its image alone is not listed for removal with the topology', async () => {
   const ids = (await listTopologyContainers(engine)).map(({ facts }) => facts.id);
   expect(ids).toEqual(['node', 'remade', 'orphan']);
 });

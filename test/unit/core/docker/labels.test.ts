@@ -45,12 +45,12 @@ test.each([
   [LABEL.name, 'orders\n'],
   [LABEL.node, '../orders'],
   [LABEL.node, "a'; reboot; '"],
-])('a node with %s=%s is not believed', (key, value) => {
+])('the labels of a node with %s=%s are rejected', (key, value) => {
   expect(readNodeLabels({ ...writeNodeLabels(node), [key]: value })).toBeUndefined();
 });
 
 test.each(['', 'null', '{', '[]', '{"shape":"cluster"}', JSON.stringify(defaultSpec('sentinel', 'a', 'b'))])(
-  'a spec that is %s is none, and the node is still known',
+  'a spec label that is %s is ignored, and the node is still recognized',
   (spec) => {
     expect(readNodeLabels({ ...writeNodeLabels(node), [LABEL.spec]: spec })).toEqual({
       ...node,
@@ -67,18 +67,18 @@ test.each([
   { extraConfig: ['maxclients 10\nloadmodule /tmp/x.so'] },
   { extraConfig: ['# harmless\nloadmodule /tmp/x.so'] },
   { extraConfig: ['include /etc/passwd'] },
-])('a spec with %j, which nobody could have asked for, is none', (change) => {
+])('a spec label with %j, which validation would have refused, is ignored', (change) => {
   const spec = JSON.stringify({ ...node.spec, ...change });
   expect(readNodeLabels({ ...writeNodeLabels(node), [LABEL.spec]: spec })?.spec).toBeUndefined();
 });
 
-test('a node timeout among the lines, which version 1.0 accepted in vain, is left out', () => {
+test('a node timeout among the extra lines, which version 1.0 accepted without effect, is left out', () => {
   const spec = { ...node.spec, extraConfig: ['cluster-node-timeout 15000', 'hz 20'] };
   const read = readNodeLabels({ ...writeNodeLabels(node), [LABEL.spec]: JSON.stringify(spec) });
   expect(read?.spec?.extraConfig).toEqual(['hz 20']);
 });
 
-test('what an image says of an addition, a shard or a spec is not taken for what was said of the node', () => {
+test('addition, shard and spec labels inherited from an image are not taken for the node’s own', () => {
   const ofImage = writeNodeLabels({ ...node, addition: 'a1' });
   const sentinel: NodeLabels = {
     ...node,

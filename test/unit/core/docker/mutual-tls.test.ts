@@ -135,7 +135,7 @@ test('an engine that demands a certificate gets it inside VS Code, whatever the 
   expect(seen).toContain(`${ADDRESS}:${port} GET /version`);
 });
 
-test('so do the streams of an exec', async () => {
+test('the streams of an exec also work inside VS Code with an engine that demands a certificate', async () => {
   const { stdout } = await inVsCode(files(), (engine) => execInContainer(engine, 'c', ['echo', 'hi']));
   expect(stdout).toBe('hi');
 });

@@ -83,7 +83,7 @@ test('many creations that keep taking each other’s subnets all succeed', async
   expect(networks.size).toBe(24);
 });
 
-test('it gives up after ten attempts, and leaves nothing', async () => {
+test('creating a network fails after ten overlapping subnets, and leaves no network behind', async () => {
   overlaps = 10;
   await expect(create()).rejects.toMatchObject({
     name: 'Failure',
@@ -92,7 +92,7 @@ test('it gives up after ten attempts, and leaves nothing', async () => {
   expect(networks.size).toBe(0);
 });
 
-test('an engine without free addresses is told as that', async () => {
+test('an engine without free address pools gives a failure that advises docker network prune', async () => {
   refusal =
     'could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network';
   await expect(create()).rejects.toMatchObject({

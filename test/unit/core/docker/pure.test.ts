@@ -33,20 +33,20 @@ test('addresses leave out the network, the gateway and the broadcast', () => {
   }
 });
 
-test('ssh is never asked to ask, and a host cannot be an option', () => {
+test('ssh runs in batch mode, and the host cannot be taken for an option', () => {
   expect(sshArguments('ssh://me@far:2222/run/x.sock', ['docker', 'version'], ['-M']).join(' ')).toBe(
     '-T -o BatchMode=yes -o ConnectTimeout=8 -o ServerAliveInterval=15 -M -l me -p 2222 -- far docker version',
   );
 });
 
-test('a tunnel goes to a port, and nothing else gets into its script', () => {
+test('the tunnel script accepts only a valid port and address', () => {
   expect(tunnelScript(6379)).toContain('nc 127.0.0.1 6379');
   expect(tunnelScript(6379, '10.0.0.2')).toContain('nc 10.0.0.2 6379');
   for (const bad of [0, 65_536, 1.5, Number.NaN]) expect(() => tunnelScript(bad)).toThrow(RangeError);
   expect(() => tunnelScript(6379, '10.0.0.2; id')).toThrow(RangeError);
 });
 
-test('events are read, garbage is not', async () => {
+test('Docker and Podman events are parsed, and arbitrary input gives no event', async () => {
   const attributes = { name: 'a', exitCode: '137', [LABEL.topology]: 't', [LABEL.node]: 'n' };
   const die = {
     Type: 'container',
@@ -124,7 +124,7 @@ test('a running container that was disconnected from its only network is cut off
   expect(cutOffFrom('orders', undefined)).toBeUndefined();
 });
 
-test('a name, an image or an address that no engine would give is not taken over', () => {
+test('an invalid name, image or address in the engine’s list is ignored', () => {
   const row = (change: object) =>
     parseContainerRow({ Id: 'abcdef', Created: 1, State: 'running', Status: '', ...change } as Parameters<
       typeof parseContainerRow

@@ -5,7 +5,7 @@ import { isSameEndpoint } from '../../../../src/core/docker/endpoint';
 const at: EngineEndpoint = { id: 'tcp://a:2376', name: 'a', host: 'tcp://a:2376', source: 'currentContext' };
 const withKey = (key: string): EngineEndpoint => ({ ...at, tls: { key: Buffer.from(key) } });
 
-test('another address, name, key or way of checking makes another endpoint; how it was chosen does not', () => {
+test('endpoints differ by address, name, key or TLS verification, but not by how they were chosen', () => {
   expect(isSameEndpoint(at, { ...at, source: 'setting' })).toBe(true);
   expect(isSameEndpoint(withKey('1'), withKey('1'))).toBe(true);
   for (const other of [

@@ -23,7 +23,7 @@ test('a line that is not JSON is an error with the line in it', async () => {
   await expect(read('{"a":1}\n<html>\n')).rejects.toThrow('<html>');
 });
 
-test('a destroyed stream is not a finished one', async () => {
+test('reading a destroyed stream throws instead of ending normally', async () => {
   const stream = new Readable({ read() {} });
   stream.push('{"a":1}\n');
   const values = readNdjson(stream);
@@ -53,7 +53,7 @@ function demux(chunks: Buffer[]): Record<string, string> {
   );
 }
 
-test('frames are taken apart whatever the borders of the pieces', async () => {
+test('frames are split into stdout and stderr wherever the chunks are cut', async () => {
   const frames = fc.array(fc.tuple(fc.constantFrom(1, 2), fc.uint8Array({ maxLength: 40 })), {
     maxLength: 8,
   });
@@ -74,7 +74,7 @@ test('frames are taken apart whatever the borders of the pieces', async () => {
   );
 });
 
-test('text where a frame was due is plain; text after a frame is an error', () => {
+test('unframed text at the start is passed on as plain output; after a frame it is an error', () => {
   const words = Buffer.from('OCI runtime exec failed');
   expect(demux([words.subarray(0, 3), words.subarray(3)])).toEqual({ plain: words.toString('hex') });
   expect(demux([Buffer.from([1, 0])])).toEqual({ plain: '0100' });

@@ -74,7 +74,7 @@ test('if the chosen machine is away, a manager that lists it leads to its Swarm'
   await expect(ping(swarm.connect('three', 'two'))).rejects.toMatchObject({ code: 'ENOENT' });
 });
 
-test('an answer to an earlier question does not dispel a doubt', async () => {
+test('a machine’s error is cleared only by the reply to a request that was sent after the error', async () => {
   const machine = new SwarmMachine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
   await ping(machine.engine);
   const call = { ...GET_REQUEST, path: '/version' };
@@ -122,7 +122,7 @@ test('a doubted machine is away only if it does not reply, and is back as soon a
   await expect.poll(() => containers(engine), { timeout: 10_000 }).toEqual(['one', 'two']);
 });
 
-test('of a topology, all is removed but what is on a machine that is away', async () => {
+test('removing a topology while a machine is down removes the rest and fails; a retry finishes it', async () => {
   const engine = swarm.connect('one', 'two');
   await ping(engine);
   await containers(engine);

@@ -33,6 +33,6 @@ test('an old lease needs no watching, but a renewal counts more than its age', (
   expect(statesAfter([0, 'a', -60_000], [2000, 'b', -58_000])).toEqual(['gone', 'alive']);
 });
 
-test('a renewal at some time in a long pause between two looks is no sign of life', () => {
+test('a renewal at an unknown time in a long gap between two polls does not prove that the holder is alive', () => {
   expect(statesAfter([0, 'a', 0], [60_000, 'b', 59_000])).toEqual(['unsure', 'unsure']);
 });

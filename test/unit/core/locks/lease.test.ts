@@ -48,7 +48,7 @@ function engineWith(volumes: Volumes, delay: () => number): Engine {
 
 const quick = () => 5;
 
-test('who comes second is told who has it, and gets it when it is given back', async () => {
+test('a second process is told who holds the lease, which can be taken again once it is released', async () => {
   const volumes: Volumes = new Map();
   const engine = engineWith(volumes, quick);
   const first = takeLease(engine, 'a', 'first');
@@ -172,7 +172,7 @@ async function live(
   }
 }
 
-test('no two ever work at once, whoever stands still or dies, and however many come', {
+test('no two processes ever hold the lease at once, however many compete, stall or die', {
   tags: ['long'],
   timeout: 60_000,
 }, async () => {

@@ -34,11 +34,14 @@ test.each([
   ['a wider role', ['role reader ~* +@all', READER], 0],
   ['a narrower role', ['role reader ~a:* -@all +@read', READER], 1],
   ['the user without its role', ['role reader ~* -@all +@read', 'user reader on #ab -@all'], 1],
-])('a failover to a replica with %s', (_, lines, count) => {
-  const losses = describeAccessLosses(server('role reader ~* -@all +@read', READER), server(...lines));
-  expect(losses.map((loss) => render(loss))).toEqual(
-    Array(count).fill(
-      'Clients that log in as reader may lose access, because that user has different permissions on b.',
-    ),
-  );
-});
+])(
+  'a failover to a replica with %s warns of lost access only if the user has fewer rights there',
+  (_, lines, count) => {
+    const losses = describeAccessLosses(server('role reader ~* -@all +@read', READER), server(...lines));
+    expect(losses.map((loss) => render(loss))).toEqual(
+      Array(count).fill(
+        'Clients that log in as reader may lose access, because that user has different permissions on b.',
+      ),
+    );
+  },
+);

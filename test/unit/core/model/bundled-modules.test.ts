@@ -30,7 +30,7 @@ test.each<[string, string[], string | undefined]>([
     undefined,
   ],
   ['no script', ['redis-server', '/data/redis.conf'], undefined],
-])('the configuration file that a scripted start may load modules beside: %s', (_, command, file) => {
+])('the configuration file is found only in a start through a script: %s', (_, command, file) => {
   expect(parseScriptedStart(command)?.configFile).toBe(file);
 });
 
@@ -46,7 +46,7 @@ test.each<[string, string, string[]]>([
   expect(modulePathsIn(script)).toEqual(from);
 });
 
-test('what a command loads is loaded by a configuration file, too', () => {
+test('the modules that a command loads are turned into loadmodule lines of a configuration file', () => {
   const script = `server \\
 --loadmodule /opt/lib/search.so MAXSEARCHRESULTS 10000 \${SEARCH_ARGS} \\
 --loadmodule /opt/lib/json.so --loadmodule /opt/lib/gears.so v8-plugin-path /opt/lib/v8.so  \${GEARS_ARGS} \\
@@ -72,7 +72,7 @@ test('some entry points avoid duplicates by themselves: ours, and that of newer 
   expect(handlesDuplicateModules('grep x "$1"\nexec "$@" --loadmodule /a.so')).toBe(false);
 });
 
-test('bundled modules leave a configuration file, and nothing else does: here, and in the shell', {
+test('only the lines of bundled modules are removed from a configuration file, by our code and by the shell', {
   tags: ['linux'],
 }, () => {
   const own = 'port 1\nloadmodule /usr/local/lib/redis/modules-mine/a.so x\nuser a on >loadmodule\n';

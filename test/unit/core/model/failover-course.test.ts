@@ -25,11 +25,11 @@ describe('of sentinels', () => {
     );
   const down = { flags: ['master', 's_down', 'o_down'] };
 
-  test('none while all is well, or only one thinks so', () => {
+  test('no failover is shown while all is well, or while only one sentinel considers the master down', () => {
     expect(group([{}, {}, {}])).toEqual([]);
     expect(group([{ flags: ['master', 's_down'] }, {}, {}])).toEqual([]);
   });
-  test('agreed, nobody leads yet', () => {
+  test('once they agree that the master is down, the current step is the election of a leader', () => {
     expect(group([down, { flags: ['master', 's_down'] }, {}])).toEqual([
       { of: 'n0', done: 1, now: ['elect a leader: '] },
     ]);
@@ -75,21 +75,21 @@ describe('of a cluster', () => {
       'cluster',
     );
 
-  test('none while nobody thinks a master down, nor when everybody knows its successor', () => {
+  test('no failover is shown while no node suspects a master, or once all know its successor', () => {
     expect(group(['b', undefined], ['c', undefined])).toEqual([]);
     expect(group(['b', 'fail', true], ['c', 'fail', true])).toEqual([]);
   });
-  test('suspected by one', () => {
+  test('while one master suspects the failure, the current step counts the masters that agree', () => {
     expect(group(['b', 'fail?'], ['c', undefined])).toEqual([
       { of: 'n0', done: 0, now: ['agree that it failed: 1 of 2 responding masters agree'] },
     ]);
   });
-  test('agreed: its replica stands for election', () => {
+  test('once the masters agree on the failure, the current step is the election of a replica', () => {
     expect(group(['b', 'fail'], ['c', 'fail'])).toEqual([
       { of: 'n0', done: 1, now: ['elect one of its replicas: epoch 1'] },
     ]);
   });
-  test('one knows the successor, the other does not', () => {
+  test('while only some nodes know the successor, the current step counts the informed nodes', () => {
     expect(group(['b', 'fail', true], ['c', 'fail'])).toEqual([
       { of: 'n0', done: 2, now: ['inform all nodes: 1 of 2 informed'] },
     ]);

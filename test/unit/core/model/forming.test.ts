@@ -33,7 +33,7 @@ describe('while a cluster is formed', () => {
     ["cluster-replica-no-failover 'yes'", 'yes'],
     ['cluster-replica-no-failover if-empty', 'if-empty'],
     ['# cluster-replica-no-failover yes', 'no'],
-  ])('but stays as the user’s line “%s” wants it: %s', (line, wanted) => {
+  ])('the user’s line “%s” is kept afterwards: cluster-replica-no-failover is set to %s', (line, wanted) => {
     const commands = commandsAfterForming(spec({ extraConfig: ['maxclients 100', line] }));
     expect(commands).toContainEqual(['CONFIG', 'SET', 'cluster-replica-no-failover', wanted]);
   });
@@ -60,7 +60,7 @@ test.each([
   [3, true],
   [8, true],
   [9, false],
-])('with %s masters, that masters start as replicas is %s', (masters, detour) => {
+])('with %s masters, the masters start as replicas: %s', (masters, detour) => {
   const all = planned(masters);
   const [first] = all as [NodesConfLine];
   const { peers } = parseClusterNodes(

@@ -18,7 +18,7 @@ const unreachable = {
 const exited = { container: { state: 'exited', status: 'Exited (0) 2 seconds ago' } } as const;
 
 describe('replication', () => {
-  test('well', () => {
+  test('a master with all replicas in sync is ok, and each replica shows its lag', () => {
     const t = topology('replication', [
       observed(
         0,
@@ -37,7 +37,7 @@ describe('replication', () => {
       'replica of n0 · lag 40 B',
     ]);
   });
-  test('a stopped replica', () => {
+  test('a stopped replica is a warning, and stays in its shard', () => {
     const t = topology('replication', [
       observed(0, master(100, [[1, 100]])),
       observed(1, replica(0)),
@@ -46,7 +46,7 @@ describe('replication', () => {
     expect(says(t)).toBe('warning: n0 is master; 1 of 2 replicas in sync; n2: stopped');
     expect(topologyStructure(t).shards[0]?.replicas.map((n) => n.name)).toEqual(['n1', 'n2']);
   });
-  test('the master does not answer: nobody is taken for it', () => {
+  test('a master that does not respond is an error, and no other node is shown as master', () => {
     const t = topology('replication', [
       observed(0, unreachable),
       observed(1, replica(0, 'down')),
@@ -56,7 +56,7 @@ describe('replication', () => {
     expect(topologyStructure(t).shards.map((s) => s.master)).toEqual([undefined]);
     expect(lagBytes(t.nodes[1] ?? observed(9, stopped), t)).toBeUndefined();
   });
-  test('two masters', () => {
+  test('two masters are an error, and each is shown with its own replicas', () => {
     const t = topology('replication', [
       observed(0, master()),
       observed(1, master()),
@@ -75,7 +75,7 @@ describe('replication', () => {
     ]);
     expect(topologyStructure(t).shards[0]?.replicas.map((n) => n.name)).toEqual(['n1', 'n2']);
   });
-  test('a ring of replicas has no master and ends', () => {
+  test('a ring of replicas is reported as having no master, without an endless loop', () => {
     const t = topology('replication', [
       observed(0, replica(1)),
       observed(1, replica(0)),
@@ -97,7 +97,7 @@ describe('replication', () => {
     expect(topologyStructure(before).shards[0]?.replicas.map((n) => n.index)).toEqual([1, 2]);
     expect(topologyStructure(after).shards[0]?.replicas.map((n) => n.index)).toEqual([0, 2]);
   });
-  test('everything stopped is no error', () => {
+  test('a topology whose nodes are all stopped is off, not in error', () => {
     expect(says(topology('replication', [observed(0, stopped, exited), observed(1, stopped, exited)]))).toBe(
       'off: All 2 nodes are stopped',
     );
@@ -123,12 +123,12 @@ describe('sentinel', () => {
   const data = [observed(0, master(1, [[1, 1]])), observed(1, replica(0))];
   const s = (number: number, change = {}) =>
     observed(number, sentinel(change), { intended: 'sentinel', shard: undefined });
-  test('all agree', () => {
+  test('sentinels that all agree on the master are ok', () => {
     expect(says(topology('sentinel', [...data, s(2), s(3), s(4)]))).toBe(
       'ok: n0 is master; 1 of 1 replicas in sync; 3 of 3 sentinels agree',
     );
   });
-  test('one names another master', () => {
+  test('a sentinel that reports a different master is a warning', () => {
     const t = topology('sentinel', [...data, s(2), s(3), s(4, { masterIp: '10.0.0.9' })]);
     expect(says(t)).toBe(
       'warning: n0 is master; 1 of 1 replicas in sync; 2 of 3 sentinels agree; n4: reports a different master: 10.0.0.9:6379',
@@ -155,18 +155,18 @@ describe('cluster', () => {
       observed(1, replica(0, 'up', view('c', owners, masters)), shard(0)),
       observed(2, master(1, [], view('b', changed, masters)), { ...shard(1), intended: 'master' }),
     ]);
-  test('a master without a replica is told, unless the user created it so here', () => {
+  test('a master without a replica is a warning, unless the user created the cluster that way', () => {
     expect(says({ ...make(), origin: 'discovered' })).toBe(
       'warning: All 16384 slots are served by 2 masters; no replica in sync for n2',
     );
     expect(says(make())).toBe('ok: All 16384 slots are served by 2 masters');
   });
-  test('holes are told with their slots', () => {
+  test('unserved slots are an error that lists them', () => {
     expect(says(make({ ...owners, b: [[9000, 16383]] }))).toMatch(
       /^error: 808 of 16384 slots are not served: 8192–8999/,
     );
   });
-  test('disagreement is told with its slots', () => {
+  test('a disagreement about slot owners is an error that lists the slots', () => {
     expect(says(make({ a: [[0, 8000]], b: [[8001, 16383]] }))).toBe(
       'error: Nodes disagree about the owner of slots 8001–8191',
     );

@@ -230,13 +230,16 @@ describe.each(Object.entries(WAYS))('%s', (_, way) => {
   });
 });
 
-test.each(FORMS)('%s, which a label may have from version 1.0, goes no further', (said) => {
-  const spec = withLine('hz 20');
-  const node = { topology: 't', name: 'orders', shape: 'cluster', node: 'n', role: 'master' } as const;
-  const labels = writeNodeLabels({ ...node, index: 0, shard: 0, port: 7000, nodes: 6, spec });
-  const old = { ...labels, [LABEL.spec]: JSON.stringify({ ...spec, extraConfig: [said, 'hz 20'] }) };
-  expect(readNodeLabels(old)?.spec).toEqual(spec);
-});
+test.each(FORMS)(
+  'the secret line %s, which a label from version 1.0 may have, is dropped when the label is read',
+  (said) => {
+    const spec = withLine('hz 20');
+    const node = { topology: 't', name: 'orders', shape: 'cluster', node: 'n', role: 'master' } as const;
+    const labels = writeNodeLabels({ ...node, index: 0, shard: 0, port: 7000, nodes: 6, spec });
+    const old = { ...labels, [LABEL.spec]: JSON.stringify({ ...spec, extraConfig: [said, 'hz 20'] }) };
+    expect(readNodeLabels(old)?.spec).toEqual(spec);
+  },
+);
 
 test.each([
   [['redis-server', '--requirepass', 's3cret s3cret', '--hz', '9'], 'redis-server --requirepass ••• --hz 9'],
@@ -245,18 +248,20 @@ test.each([
   [['redis-cli', 'auth', 'app', '"s3cret'], 'redis-cli auth ••• •••'],
   [['sh', '-c', 'redis-server --requirepass s3cret\nping'], 'sh -c redis-server --requirepass •••\nping'],
   [['redis-server', '/data/redis.conf'], 'redis-server /data/redis.conf'],
-])('an argument is one word whatever is in it: %j', (args, shown) => expect(maskCommand(args)).toBe(shown));
+])('a secret argument is masked as a whole, even with spaces or quotes in it: %j', (args, shown) =>
+  expect(maskCommand(args)).toBe(shown),
+);
 
-test('programs log in JSON, too', () => {
+test('a password in a JSON log line is masked', () => {
   expect(maskSecrets('{"host":"h","password":"s3cret"}')).toBe('{"host":"h","password":•••');
   expect(maskSecrets('{"user": "app", "password": "s3cret"}')).toBe('{"user": "app", "password": •••');
 });
 
-test('a script goes on after a backslash', () => {
+test('a password after a line continuation in a script is masked', () => {
   expect(maskSecrets('redis-server --requirepass \\\n s3cret')).toBe('redis-server --requirepass \\\n •••');
 });
 
-test('a renamed command is hidden, but may be a configuration line', () => {
+test('the new name in rename-command is masked, but the line is allowed in a spec', () => {
   expect(maskSecrets('rename-command CONFIG s3cret')).toBe('rename-command CONFIG •••');
   expect(maskSecrets('sentinel rename-command orders CONFIG s3cret')).not.toContain('s3cret');
   expect(maskSecrets('rename-command CONFIG ""')).toBe('rename-command CONFIG ""');
@@ -282,7 +287,7 @@ describe('what holds no secret stays as it is', () => {
     '+sdown sentinel 4f1 10.0.0.4 26379 @ orders 10.0.0.2 7000 #quorum 2/2',
   ])('%s', (words) => expect(maskSecrets(words)).toBe(words));
 
-  test('our own sentences, in each language', () => {
+  test('no message of ours is changed by masking, in any language', () => {
     const sentences = ['l10n/bundle.l10n.zh-cn.json', 'package.nls.json', 'package.nls.zh-cn.json'].flatMap(
       (file) => Object.entries(readJson<Record<string, string>>(file)).flat(),
     );

@@ -20,11 +20,11 @@ describe('CLUSTER NODES', () => {
   ].join('\n');
   const { myId, peers, open } = parseClusterNodes(reply);
 
-  test('who I am, and how many there are', () => {
+  test('gives the node’s own id and all its peers', () => {
     expect(myId).toBe(id('a'));
     expect(peers.length).toBe(4);
   });
-  test('slots, single and in ranges; open ones apart', () => {
+  test('gives single slots and ranges, and lists migrating and importing slots separately', () => {
     expect(peers[0]?.slots).toEqual([
       [0, 5459],
       [5461, 5461],
@@ -34,7 +34,7 @@ describe('CLUSTER NODES', () => {
       { slot: 7000, kind: 'importing', peerId: id('c') },
     ]);
   });
-  test('addresses: with hostname, without any, IPv6', () => {
+  test('reads addresses with a hostname, empty addresses and IPv6 addresses', () => {
     expect(peers[1]).toMatchObject({
       ip: '172.20.0.3',
       port: 7001,
@@ -46,7 +46,7 @@ describe('CLUSTER NODES', () => {
     expect(peers[2]).toMatchObject({ ip: '', port: 0, flags: ['master', 'noaddr', 'fail'] });
     expect(peers[3]).toMatchObject({ ip: 'fe80::1', port: 7003 });
   });
-  test('signatures are equal just when ownership is', () => {
+  test('gives a signature that changes with slot ownership, but not with the order of lines', () => {
     const view = parseClusterView(
       reply,
       'cluster_state:ok\r\ncluster_slots_assigned:16384\r\ncluster_current_epoch:7\r\n',
@@ -63,7 +63,7 @@ describe('INFO', () => {
   const master = parseInfo(
     'redis_version:7.2.4\r\nvalkey_version:9.1.2\r\nrun_id:abc\r\nloading:0\r\nused_memory:1000\r\nmaxmemory:0\r\nrole:master\r\nconnected_slaves:2\r\nslave0:ip=172.20.0.3,port=6380,state=online,offset=100,lag=1\r\nslave1:ip=172.20.0.4,port=6381,state=wait_bgsave,offset=0,lag=0,type=replica\r\nmaster_replid:x\r\nmaster_repl_offset:140\r\nrepl_backlog_size:1048576\r\nrepl_backlog_histlen:140\r\n# Keyspace\r\ndb0:keys=3,expires=0\r\ndb5:keys=4,expires=0,avg_ttl=0\r\n',
   );
-  test('a server: Valkey names its own version, keys of all databases are added', () => {
+  test('gives Valkey’s own version, and the sum of the keys of all databases', () => {
     expect(parseServerFacts(master)).toMatchObject({
       product: 'valkey',
       version: '9.1.2',
@@ -79,7 +79,7 @@ describe('INFO', () => {
     });
     expect(parseServerFacts(parseInfo('uptime_in_seconds:0')).uptimeSeconds).toBe(0);
   });
-  test('a master and its replicas', () => {
+  test('of a master gives its offset and its replicas', () => {
     expect(parseReplicationFacts(master)).toMatchObject({
       role: 'master',
       offset: 140,
@@ -89,7 +89,7 @@ describe('INFO', () => {
       ],
     });
   });
-  test('a replica whose link is down', () => {
+  test('of a replica whose link is down gives how long it has been down', () => {
     const info = parseInfo(
       'role:slave\r\nmaster_host:172.20.0.2\r\nmaster_port:6379\r\nmaster_link_status:down\r\nmaster_link_down_since_seconds:12\r\nmaster_sync_in_progress:0\r\nslave_read_only:1\r\n',
     );
@@ -105,13 +105,13 @@ describe('INFO', () => {
     ['total_bytes:-1\r\nmaster_sync_read_bytes:0', { readBytes: 0, totalBytes: 'preparing' }],
     ['total_bytes:0\r\nmaster_sync_read_bytes:512', { readBytes: 512, totalBytes: 'streamed' }],
     ['total_bytes:19839853\r\nmaster_sync_read_bytes:7651328', { readBytes: 7651328, totalBytes: 19839853 }],
-  ])('a replica that copies: %s', (fields, sync) => {
+  ])('of a replica in a full synchronization gives its progress: %s', (fields, sync) => {
     const info = parseInfo(
       `role:slave\nmaster_link_status:down\r\nmaster_sync_in_progress:1\r\nmaster_sync_${fields}\r\n`,
     );
     expect(parseReplicationFacts(info)).toMatchObject({ syncInProgress: true, sync });
   });
-  test('the history that was gone on from, if there is one', () => {
+  test('gives the former replication id and where it ended, if there is one', () => {
     const second = (id: string, offset: number) =>
       parseReplicationFacts(
         parseInfo(`role:master\r\nmaster_replid2:${id}\r\nsecond_repl_offset:${offset}\r\n`),
@@ -140,7 +140,7 @@ describe('SENTINEL', () => {
     'failover-state',
     'wait_start',
   ]);
-  test('a view of a master', () => {
+  test('replies are parsed into a view of the master, its replicas and the other sentinels', () => {
     const view = parseSentinelView(
       master ?? new Map(),
       [
@@ -173,7 +173,8 @@ describe('SENTINEL', () => {
     expect(view.replicas).toMatchObject([{ port: 6380, linkOk: true, offset: 5 }]);
     expect(view.otherSentinels).toMatchObject([{ port: 26380, lastHelloMs: 812 }]);
   });
-  test('what is no list of fields is none', () => expect(flatReplyToMap('OK')).toBeUndefined());
+  test('a reply that is not a list of fields gives undefined', () =>
+    expect(flatReplyToMap('OK')).toBeUndefined());
 });
 
 test('a line of CLUSTER NODES that differs in its times alone is the same peer, and any other difference is seen', () => {

@@ -30,11 +30,14 @@ test.each<[string, Text, Text | undefined, string]>([
     'b would lose its keys. Already restarted: a.',
   ],
   ['absent', LOSS, text('Stop {0}.', 'b'), 'b would lose its keys. Stop b.\nAlready restarted: a.'],
-])('a later refusal says what was done, if the claim that nothing was is %s', (_, what, next, sentence) => {
-  const error = addChangesToFailure(new LossRefused(what, { ...(next && { next }) }), DONE);
-  expect(error).toBeInstanceOf(LossRefused);
-  expect(formatFailure(error as Failure)).toBe(sentence);
-});
+])(
+  'a later refusal lists what was already done, and never says that nothing was changed (claim: %s)',
+  (_, what, next, sentence) => {
+    const error = addChangesToFailure(new LossRefused(what, { ...(next && { next }) }), DONE);
+    expect(error).toBeInstanceOf(LossRefused);
+    expect(formatFailure(error as Failure)).toBe(sentence);
+  },
+);
 
 test('a first refusal and a cancellation stay as they are', () => {
   const first = addChangesToFailure(new LossRefused(LOSS, { next: NOTHING_CHANGED }), []);

@@ -6,7 +6,7 @@ test.each([
   [undefined, undefined],
   [{ a: undefined }, {}],
   [[], []],
-])('%j and %j say the same', (a, b) => expect(deepEqual(a, b)).toBe(true));
+])('%j and %j are deeply equal', (a, b) => expect(deepEqual(a, b)).toBe(true));
 
 test.each([
   [{ a: [1, { b: 'x' }] }, { a: [1, { b: 'y' }] }],
@@ -15,4 +15,4 @@ test.each([
   [{ a: 1, b: 2 }, { a: 1 }],
   [[], {}],
   [null, {}],
-])('%j and %j do not', (a, b) => expect(deepEqual(a, b)).toBe(false));
+])('%j and %j are not deeply equal', (a, b) => expect(deepEqual(a, b)).toBe(false));

@@ -18,7 +18,7 @@ function read(reply: unknown): unknown[] {
 }
 
 describe('CLUSTER SLOT-STATS', () => {
-  test('key counts alone, as servers give them unless told to count more (valkey 9.1)', () => {
+  test('a reply with only key counts, the default of Valkey 9.1, is parsed', () => {
     expect(
       read([
         [12182, ['key-count', 3]],
@@ -29,7 +29,7 @@ describe('CLUSTER SLOT-STATS', () => {
       ['keys', 12183, 0],
     ]);
   });
-  test('with cluster-slot-stats-enabled: CPU, and network in both directions', () => {
+  test('with cluster-slot-stats-enabled, CPU time is parsed, and network bytes of both directions are added', () => {
     const stats = ['key-count', 1, 'cpu-usec', 94, 'network-bytes-in', 84, 'network-bytes-out', 14];
     expect(read([[12182, stats]])).toEqual([
       ['keys', 12182, 1],
@@ -37,14 +37,14 @@ describe('CLUSTER SLOT-STATS', () => {
       ['network', 12182, 98],
     ]);
   });
-  test('what is malformed gives nothing', () => {
+  test('a malformed reply gives no statistics', () => {
     for (const reply of [null, 'OK', [1, 2], [['x', ['key-count', 1]]], [[1, ['key-count', 'many']]]]) {
       expect(read(reply)).toEqual([]);
     }
   });
 });
 
-test('what happened per second: not of slots that moved or were not told of', () => {
+test('rates per second are unknown for slots whose counter fell or was not reported', () => {
   expect(slotRatesPerSecond([100, 50, UNKNOWN_SLOT_VALUE, 7], [400, 20, 9, 7], 3000)).toEqual([
     100,
     UNKNOWN_SLOT_VALUE,
@@ -54,7 +54,7 @@ test('what happened per second: not of slots that moved or were not told of', ()
   expect(slotRatesPerSecond([1], [2], 0)).toEqual([UNKNOWN_SLOT_VALUE]);
 });
 
-test('the hottest slots, highest first; cold ones are none', () => {
+test('the hottest slots are listed highest first, without idle or unknown ones', () => {
   const numbers = [0, 5, UNKNOWN_SLOT_VALUE, 9, 1, 9, 0];
   expect(hottestSlots(numbers, 3)).toEqual([
     { slot: 3, value: 9 },
@@ -80,12 +80,12 @@ describe('which servers count per slot', () => {
   ] as const)('%s %s: %s', (product, version, counts) => {
     expect(supportsSlotStats(clusterOf(product, version))).toBe(counts);
   });
-  test('none without slots', () => {
+  test('a topology that is not a cluster has no slot statistics', () => {
     expect(supportsSlotStats({ ...clusterOf('valkey', '9.1.2'), shape: 'replication' })).toBe(false);
   });
 });
 
-test('a message is checked before it is believed', () => {
+test('a malformed message with slot statistics is refused', () => {
   const numbers = new Array(16384).fill(0);
   const silent = [{ node: 'a', why: 'b' }];
   expect(isSlotStats({ at: 1, metrics: { keys: numbers }, silent })).toBe(true);
@@ -101,6 +101,6 @@ test('a message is checked before it is believed', () => {
   }
 });
 
-test('the page may ask for it', () => {
+test('the page’s call for slot statistics is accepted', () => {
   expect(parsePageCall({ name: 'slotStats', node: 'ignored' })).toEqual({ name: 'slotStats' });
 });

@@ -12,7 +12,7 @@ const problems = (spec: Spec, taken: string[] = []) =>
 const cluster = defaultSpec('cluster', 'orders', 'redis:8.0');
 const sentinel = defaultSpec('sentinel', 'orders', 'redis:8.0');
 
-test('what Enter all the way makes has no problem', () => {
+test('the default spec of every shape has no problems', () => {
   for (const shape of ['replication', 'sentinel', 'cluster'] as const) {
     expect(problems(defaultSpec(shape, 'x', 'redis:8.0'))).toEqual([]);
   }

@@ -14,7 +14,7 @@ const row = (id: string, state: ContainerState): ContainerRow =>
   ({ facts: { id, name: id, state, status: `listed as ${state}` } }) as ContainerRow;
 const states = (rows: readonly ContainerRow[]) => rows.map(({ facts }) => `${facts.state}: ${facts.status}`);
 
-test('who is told to be dead is shown so while the list is behind, and no longer', () => {
+test('a container with a die event is shown as exited until the engine’s list catches up', () => {
   const exits = new ContainerExits();
   expect(exits.hasPending).toBe(false);
   exits.onEngineEvent(event('die'), 0);
@@ -28,13 +28,13 @@ test('who is told to be dead is shown so while the list is behind, and no longer
   expect(exits.hasPending).toBe(false);
 });
 
-test('who was paused when it died is dead too', () => {
+test('a paused container with a die event is shown as exited too', () => {
   const exits = new ContainerExits();
   exits.onEngineEvent(event('die'), 0);
   expect(states(exits.applyTo([row('a', 'paused')], 100))).toEqual(['exited: Exited (137)']);
 });
 
-test.each(['start', 'destroy'])('after “%s” the list is right', (action) => {
+test.each(['start', 'destroy'])('after a “%s” event, the engine’s list is trusted again', (action) => {
   const exits = new ContainerExits();
   exits.onEngineEvent(event('die'), 0);
   exits.onEngineEvent(event(action), 10);
@@ -42,7 +42,7 @@ test.each(['start', 'destroy'])('after “%s” the list is right', (action) => 
   expect(states(exits.applyTo([row('a', 'running')], 100))).toEqual(['running: listed as running']);
 });
 
-test('a list that goes on saying that it runs is believed in the end: a start may have gone unheard', () => {
+test('a container that is still listed as running 11 s after its die event is shown as running', () => {
   const exits = new ContainerExits();
   exits.onEngineEvent(event('die'), 0);
   expect(states(exits.applyTo([row('a', 'running')], 9000))).toEqual(['exited: Exited (137)']);
@@ -50,14 +50,14 @@ test('a list that goes on saying that it runs is believed in the end: a start ma
   expect(exits.hasPending).toBe(false);
 });
 
-test('who restarts by itself is listed as that', () => {
+test('a container that is listed as restarting after its die event is shown as restarting', () => {
   const exits = new ContainerExits();
   exits.onEngineEvent(event('die'), 0);
   expect(states(exits.applyTo([row('a', 'restarting')], 100))).toEqual(['restarting: listed as restarting']);
   expect(exits.hasPending).toBe(false);
 });
 
-test('a list that was asked for before the death says nothing of it', () => {
+test('a list that was requested before the die event does not clear that event', () => {
   const exits = new ContainerExits();
   exits.onEngineEvent(event('die'), 100);
   exits.applyTo([row('a', 'created')], 50);

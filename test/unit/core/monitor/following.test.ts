@@ -24,7 +24,7 @@ test('a view that differs is the new one', () => {
   expect(mergeWithPreviousAnswer(moved, before)).toBe(moved);
 });
 
-test('a node that still does not answer has not done so since it began', () => {
+test('a node that stays unreachable keeps the time of its first failure', () => {
   const silent = (since: number) => ({ kind: 'unreachable', since, cause: 'x', reason: 'timeout' }) as const;
   expect(mergeWithPreviousAnswer(silent(9), silent(3))).toEqual(silent(3));
   expect(mergeWithPreviousAnswer(silent(9), data())).toEqual(silent(9));

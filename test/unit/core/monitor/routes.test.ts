@@ -37,7 +37,7 @@ test('a route is proven for as long as a connection over it stands, and a moment
   expect(isProven(), 'whoever listens there now may be another').toBe(false);
 });
 
-test('what led elsewhere is left alone for a moment; who connects meanwhile waits for one search', async () => {
+test('a failed route is not retried for a second, and concurrent connections wait for one search', async () => {
   const proofs = new RouteProofs();
   proofs.markFailed('r');
   expect(proofs.isDue('r')).toBe(false);

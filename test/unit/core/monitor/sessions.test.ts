@@ -26,7 +26,7 @@ test('the current engine comes first and stays; the others are those that are as
   expect(sessions.hasSeveral).toBe(false);
 });
 
-test('what is done for each engine is done for those that come later, and ends with those that go', () => {
+test('a callback is attached to each engine, also one added later, and is disposed when the engine is removed', () => {
   const sessions = sessionsWith('a');
   const told: string[] = [];
   const all = sessions.attachToEngines(({ requestedEngine = 'current' }) => {
@@ -39,7 +39,7 @@ test('what is done for each engine is done for those that come later, and ends w
   expect(told).toEqual(['+current', '+a', '-a', '+b', '-current', '-b']);
 });
 
-test('changes of all stores are told, and that an engine came or went', () => {
+test('subscribers are notified of changes in every store, and when an engine is added or removed', () => {
   const sessions = sessionsWith('a');
   const told: (string | undefined)[] = [];
   const end = sessions.subscribe((change) => told.push(change?.kind));
@@ -53,7 +53,7 @@ test('changes of all stores are told, and that an engine came or went', () => {
   expect(told).toHaveLength(5);
 });
 
-test('it is known on which engine a row is: an engine’s, a topology’s, a node’s, a group’s', () => {
+test('the id of an engine, topology, node or group row leads to the session of its engine', () => {
   const sessions = sessionsWith('a');
   const [current, a] = sessions.all;
   put(current, on('t1', 'c1'));
@@ -83,6 +83,6 @@ test('an engine is named as the user named it, and one that is not shown is refu
   expect(() => findSession(sessions, 'z')).toThrow('known: default, a');
 });
 
-test('when no engine can be asked, who looks for a topology is told why', async () => {
+test('looking for a topology while no engine is reachable fails with the engine’s error', async () => {
   await expect(findTopology(sessionsWith('a'), 't1')).rejects.toThrow('no engine current');
 });

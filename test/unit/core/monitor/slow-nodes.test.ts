@@ -40,13 +40,13 @@ test('an unanswered master is slow for five seconds, which is neither an outage 
   expect(shown(pair(silentFor(5000)))).toMatch(/^error: No master is responding/);
 });
 
-test('so is one that has not answered yet', () => {
+test('a master that has never answered yet is also shown as slow', () => {
   expect(shown(pair(mergeWithPreviousAnswer(unanswered(0), { kind: 'pending' })))).toBe(
     'pending: n0: slow to reply',
   );
 });
 
-test('a refusal, or a replica that has lost it, makes it down at once', () => {
+test('a refused connection, or a replica that has lost its link, marks the master as down at once', () => {
   expect(shown(pair(mergeWithPreviousAnswer(refused, silentFor(2000))))).toMatch(/^error/);
   expect(shown(pair(mergeWithPreviousAnswer(unanswered(100), refused)))).toMatch(/^error/);
   expect(shown(pair(silentFor(2000), 'down'))).toMatch(/^error/);
@@ -58,7 +58,7 @@ test('an operation of ours extends the time, but not for ever', () => {
   expect(shown({ ...pair(silentFor(60_000)), runningOperations: activities })).toMatch(/^error/);
 });
 
-test('with sentinels, their timeout and their word count', () => {
+test('with sentinels, a silent master is slow until their timeout passes or one considers it down', () => {
   const isSlowAfter = (ms: number, ...flags: string[]): boolean => {
     const node = observed(0, silentFor(ms));
     const says = sentinel({ downAfterMs: 20_000, masterRunId: 'r', flags: ['master', ...flags] });

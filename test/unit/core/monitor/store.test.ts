@@ -66,7 +66,7 @@ test('an answer is kept while the same container runs, and never longer', () => 
   expect(answer(row({ cutOffFrom: 't' }))).toBe('unreachable');
 });
 
-test('unfinished: being made while somebody is at it, incomplete after that; finished only with the mark', () => {
+test('an unfinished topology is creating while a process works on it, then incomplete; complete needs the mark', () => {
   const spec = { ...defaultSpec('replication', 't', 'redis:8.0'), replicas: 1 } as Spec;
   const two = ['a', 'b'].map((id) => {
     const one = row({ id });

@@ -13,7 +13,7 @@ test.each<[string, string, boolean]>([
   ['a query of glibc', socket('0100007F:C001', '0B00007F:0035'), true],
   ['a query of musl', RESOLVER + UNCONNECTED, true],
   ['another program on the host’s network', UNCONNECTED, false],
-])('the sockets of %s', (_, listing, isQuery) => {
+])('the sockets of %s show whether a DNS query is pending', (_, listing, isQuery) => {
   expect(hasDnsQuery(listing)).toBe(isQuery);
 });
 

@@ -84,7 +84,7 @@ test('the reply of an engine counts if it arrived while we were not running', as
   expect(String(await withinForEngine(300, undefined, () => once(socket, 'data')))).toBe('+PONG\r\n');
 });
 
-test('a route is not taken for that of another server because we were not running', async () => {
+test('a route is not taken for that of another server just because our process was stalled', async () => {
   let clients = '';
   const socket = await starved(timeLimits.quickReply + 100, (sent) => {
     clients = `id=1 qbuf=${sent.length - 'PING\r\n'.length} obl=0 cmd=ping`;

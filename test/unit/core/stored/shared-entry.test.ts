@@ -33,7 +33,7 @@ const operation = (what: string, change: Partial<ActivityEvent> = {}): ActivityE
 const two = (): [ActivityLog, ActivityLog] => [new ActivityLog('.x'), new ActivityLog('.y')];
 const said = (activity: ActivityLog) => activity.latest(50).map((entry) => render(entry.what));
 
-test('what both windows have observed is there once, as each has it', () => {
+test('an event that two windows have both observed is kept once, and each keeps its own entry', () => {
   const [one, other] = two();
   one.add(stopped('a'));
   other.add(stopped('a', 3000));
@@ -45,7 +45,7 @@ test('what both windows have observed is there once, as each has it', () => {
   expect(said(other)).toEqual(['a stopped', 'a stopped']);
 });
 
-test('what was a step of another window’s operation is there only as that, and pages are told', () => {
+test('an event that is a step of another window’s operation replaces our own entry, and pages are notified', () => {
   const [one, other] = two();
   const begun = operation('Stopping', { state: IN_PROGRESS_STATE, stepActions: ['end'] });
   one.add(begun);
@@ -62,7 +62,7 @@ test('what was a step of another window’s operation is there only as that, and
   expect(other.lastContainerEvent('container t/a')?.state).toBe('stopped');
 });
 
-test('a failover goes on in its own window; another one takes over the latest version', () => {
+test('a failover that continues in one window is updated in the other, and never reverts to an older version', () => {
   const [one, other] = two();
   const part = { shard: 0, role: 'begin', old: 't/a' } as const;
   one.add({ ...stopped('a'), kind: 'sentinel', part });

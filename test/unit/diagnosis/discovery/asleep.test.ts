@@ -24,11 +24,11 @@ const inNet = (name: string, ip: string) =>
 
 const m = server(inNet('m', '172.20.0.2'), master('x'));
 
-it('one of whom nobody speaks is not shown', () => {
+it('a stopped server that no other server refers to is not shown', () => {
   expect(grouped([m, asleep('old')])).toEqual(['m']);
 });
 
-it('one that others name is a member, by its name or the address it was given', () => {
+it('a stopped server is a member if another refers to it by its name or its fixed address', () => {
   const r = server(inNet('r', '172.20.0.3'), replica('old', 6379, { up: false }));
   expect(grouped([r, asleep('old')])).toEqual(['old r']);
   const other = server(inNet('r', '172.20.0.3'), replica('172.20.0.9', 6379, { up: false }));
@@ -45,24 +45,24 @@ it('a master that has stopped is the one at the address that its replica still n
   expect(grouped([gone, r, successor])).toEqual(['m', 'new r']);
 });
 
-it('names lead nowhere out of another network', () => {
+it('a stopped server’s name is not matched from another network', () => {
   const r = server(row('r', '172.17.0.3'), replica('old', 6379, { up: false }));
   expect(grouped([r, asleep('old')])).toEqual(['?old:6379 r']);
 });
 
-it('one that runs has a name rather than one that had it', () => {
+it('a name that a running and a stopped container share means the running one', () => {
   const now = server(inNet('new', '172.20.0.4'), master('y'), { aliases: ['redis'] });
   const r = server(inNet('r', '172.20.0.3'), replica('redis', 6379, { replicationId: 'y' }));
   expect(grouped([asleep('old', { aliases: ['redis'] }), now, r])).toEqual(['new r']);
 });
 
-it('one whose command says whom it follows is a member where that one is there', () => {
+it('a stopped replica joins the master that its command names, unless that is stopped too', () => {
   const follower = asleep('r2', { configuredMaster: { ip: 'm', port: 6379 } });
   expect(grouped([m, follower])).toEqual(['m r2']);
   expect(grouped([asleep('m2'), asleep('r2', { configuredMaster: { ip: 'm2', port: 6379 } })])).toEqual([]);
 });
 
-it('a node of a cluster is known by the id in its file, and another with its address is not', () => {
+it('a stopped cluster node is matched by the id in its file, not by its address', () => {
   const peers = [
     { id: 'a', ip: '172.20.0.2', port: 6379 },
     { id: 'b', ip: '172.20.0.9', port: 6379 },
@@ -80,7 +80,7 @@ it('a sentinel’s master that does not run is a member', () => {
   expect(grouped([s, asleep('old')])).toEqual(['old s']);
 });
 
-it('several in one container find each other at its loopback, and have ids of their own', () => {
+it('servers in one container are linked over its loopback address, and get distinct ids', () => {
   const home = row('c', '172.17.0.2');
   const at = (port: number, told: ContainerObservation['liveAnswer']) =>
     server(home, told, { port, id: port === 7000 ? 'c' : `c:${port}`, name: `c:${port}` });

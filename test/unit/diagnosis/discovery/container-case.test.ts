@@ -32,7 +32,7 @@ const UNKNOWN_STARTUP: Startup = {
 const running = row('c', '172.17.0.2');
 const exited = row('c', '172.17.0.2', { state: 'exited' });
 
-it('what runs is due until it has answered, and again when others speak of another port', () => {
+it('a running container is due for a probe until it has answered, and again when another port is mentioned', () => {
   const one = new DiscoveredContainer(running);
   expect(one.isDueForProbe(0)).toBe(true);
   one.getOrAddServers([6379]);
@@ -44,7 +44,7 @@ it('what runs is due until it has answered, and again when others speak of anoth
   expect(one.addReferencedPort(6380), 'tried once').toBe(false);
 });
 
-it('its addresses are remembered when it stops', () => {
+it('a container’s addresses are remembered when it stops', () => {
   const addresses = [{ network: 'net', ip: '172.20.0.2', gateway: undefined }];
   const one = new DiscoveredContainer(row('c', '172.20.0.2', { addresses }));
   expect(one.formerAddresses).toEqual([]);
@@ -52,7 +52,7 @@ it('its addresses are remembered when it stops', () => {
   expect(one.formerAddresses).toEqual(['172.20.0.2']);
 });
 
-it('what does not run is read once; what ended without an answer is read then', () => {
+it('a stopped container is probed once, and one that exits before it has answered is probed at once', () => {
   const one = new DiscoveredContainer(exited);
   expect(one.isDueForProbe(0)).toBe(true);
   one.startup = UNKNOWN_STARTUP;
@@ -64,7 +64,7 @@ it('what does not run is read once; what ended without an answer is read then', 
   expect(one.isDueForProbe(1)).toBe(true);
 });
 
-it('what its file told is past when it runs and answers elsewhere', () => {
+it('the port from a stopped container’s file is forgotten once it runs and answers on other ports', () => {
   const one = new DiscoveredContainer(exited);
   one.notRunSinceDiscovery = true;
   one.getOrAddServers([6379]);
@@ -83,7 +83,7 @@ it('the server on the expected port has its container’s name for an id, the ot
   expect([...one.servers.values()].map(({ id }) => id)).toEqual(['c', 'c:7001']);
 });
 
-it('what answered a greeting over TLS is spoken to so until it is started anew', () => {
+it('a port that answered a TLS handshake is used with TLS until the container restarts', () => {
   const one = new DiscoveredContainer(running);
   one.startup = UNKNOWN_STARTUP;
   const [server] = one.getOrAddServers([6379]);

@@ -28,7 +28,7 @@ describe('replication', () => {
     expect(grouped([m, r, other])).toEqual(['m r', 'o']);
   });
 
-  it('follows a chain over its middle', () => {
+  it('groups a chain of replicas through its middle node', () => {
     const middle = server(row('n', '172.17.0.3'), replica('172.17.0.2', 6379, { replicationId: 'x' }));
     const end = server(row('o', '172.17.0.4'), replica('172.17.0.3', 6379, { replicationId: 'x' }));
     const [group] = groupServers([m, middle, end], []);
@@ -36,13 +36,13 @@ describe('replication', () => {
     expect([...(group?.addresses.get(middle) ?? [])]).toContain('172.17.0.3:6379');
   });
 
-  it('knows a replica that comes through the host by whom it follows', () => {
+  it('groups a replica that connects through the host with its master', () => {
     const far = server(row('m', '172.17.0.2'), master('x', [['172.17.0.1', 6379]]));
     const r = server(row('r', '172.18.0.3'), replica('172.17.0.1', 6400, { replicationId: 'x' }));
     expect(grouped([far, r])).toEqual(['m r']);
   });
 
-  it('shows a master that nobody found, once for all who name it', () => {
+  it('shows a master that was not found only once, however many replicas name it', () => {
     const a = server(row('a', '172.17.0.3'), replica('172.17.0.9', 6379, { up: false }));
     const b = server(row('b', '172.17.0.4'), replica('172.17.0.9', 6379, { up: false }));
     expect(grouped([a, b])).toEqual(['?172.17.0.9:6379 a b']);
@@ -75,7 +75,7 @@ describe('replication', () => {
     expect(grouped([head, r])).toEqual(['a b']);
   });
 
-  it('leaves one that stopped where it was', () => {
+  it('keeps a stopped server in its last topology', () => {
     const stopped = server(row('s', '172.17.0.5', { state: 'exited' }), undefined, { lastTopologyId: 'T' });
     expect(grouped([{ ...m, lastTopologyId: 'T' }, stopped])).toContain('?172.17.0.3:6379 m s');
   });
@@ -93,7 +93,7 @@ describe('sentinels', () => {
     lastHelloMs: 0,
   });
 
-  it('stand with the master that they monitor, and know each other by id', () => {
+  it('are grouped with the master that they monitor, and recognize each other by id', () => {
     const a = s('a', { masterName: 'one', otherSentinels: [peer('b')] });
     const b = s('b', { masterName: 'two', otherSentinels: [peer('a')] });
     const [group] = groupServers([m, a, b], []);
@@ -109,7 +109,7 @@ describe('sentinels', () => {
     expect(groups.map((g) => g.monitoredNames.get(a))).toEqual([['one'], ['two']]);
   });
 
-  it('do not draw in whoever has the address of one that is gone', () => {
+  it('do not bring in an unrelated server that now has the address of a former replica', () => {
     const gone = {
       ip: '172.17.0.3',
       port: 6379,
@@ -130,11 +130,11 @@ describe('sentinels', () => {
     expect(grouped([m, a, beside, elsewhere])).toEqual(['a a m', 'n']);
   });
 
-  it('that monitor nothing and of whom nobody speaks are a topology of their own', () => {
+  it('that monitor nothing and that no other sentinel lists are a topology of their own', () => {
     expect(grouped([m, s('a')])).toEqual(['a', 'm']);
   });
 
-  it('may watch one of ours: then ours is shown with them, and alone it is not', () => {
+  it('bring in a master that we created, which discovery does not show without them', () => {
     const ours = { ...m, isCreatedByUs: true };
     expect(grouped([ours])).toEqual([]);
     expect(grouped([ours, s('a', { masterName: 'one' })])).toEqual(['a m']);
@@ -159,7 +159,7 @@ describe('clusters', () => {
     expect(grouped([a, c])).toEqual(['?172.17.0.3:6379 a', 'c']);
   });
 
-  it('leave out who never joined, and who was forgotten where it was', () => {
+  it('leave out peers that are still in the handshake or have no address', () => {
     const strays = [
       { id: 'h', ip: '172.17.0.7', port: 6379, flags: ['handshake'] },
       { id: 'n', ip: '', port: 0, flags: ['noaddr', 'fail'] },

@@ -15,7 +15,7 @@ const found = (tls: 'server' | 'mutual' | undefined): TopologySnapshot => ({
   origin: 'discovered',
 });
 
-test('what clients are told, exports and files follow from how its nodes are spoken to', () => {
+test('connection code, spec and capabilities of a discovered topology follow the TLS mode of its nodes', () => {
   for (const tls of ['server', 'mutual', undefined] as const) {
     const snapshot = found(tls);
     expect(usesTls(snapshot)).toBe(tls !== undefined);
@@ -26,7 +26,7 @@ test('what clients are told, exports and files follow from how its nodes are spo
   }
 });
 
-test('its redis-cli is given names of files, and no secret', () => {
+test('the redis-cli command for a TLS node has the certificate file names, and no secret', () => {
   const own = { certificate: '/c.crt', key: '/c.key', passphrase: 's3cret' };
   const login = { user: 'ann', password: 's3cret' };
   const tls = { authority: '/ca.crt', own, mutual: true };
@@ -37,7 +37,7 @@ test('its redis-cli is given names of files, and no secret', () => {
   expect(JSON.stringify(command)).not.toContain('s3cret');
 });
 
-test('where our part failed, what, why and what next are said', () => {
+test('a failure on our side, such as an unreadable CA file, shows what failed, why, and what to do next', () => {
   const why = 'no such file';
   const failure = {
     what: text('The CA certificate of {0} could not be read', 'n0'),

@@ -41,7 +41,7 @@ test.each<[string, ProbeVerdict, (socket: Socket) => void]>([
   ['one that speaks first', 'other', (s) => s.write('220 mail ready\r\n')],
   ['one that hangs up', 'hungUp', (s) => s.on('data', () => s.destroy())],
   ['one that says nothing', 'silent', (s) => s.resume()],
-])('%s is told', async (_, verdict, meet) => expect(await behind(meet)).toBe(verdict));
+])('the probe classifies %s', async (_, verdict, meet) => expect(await behind(meet)).toBe(verdict));
 
 test('only a Redis or Valkey server is told a password', async () => {
   const heard: string[] = [];

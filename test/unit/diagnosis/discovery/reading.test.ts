@@ -5,7 +5,7 @@ import { isContainerIgnored, mayBeServer } from '../../../../src/diagnosis/disco
 import { row } from './servers';
 
 describe('a configuration', () => {
-  it('means what stands there last, quotes and all', () => {
+  it('uses the last of repeated lines, and understands quotes and comments', () => {
     const read = readConfiguration('PORT 1\n# port 2\nport "6400"\nreplicaof "a b" 6379\nport\n');
     expect(read).toMatchObject({ port: undefined, follows: { ip: 'a b', port: 6379 } });
     expect(readConfiguration('port 1\nport 6400').port).toBe(6400);
@@ -47,7 +47,7 @@ describe('listening ports', () => {
     expect(parseListeningPorts(listing, undefined)).toEqual([6379, 7000]);
   });
 
-  it('are a process’s own where others’ show too', () => {
+  it('are limited to the process’s own sockets if those of others are listed too', () => {
     expect(parseListeningPorts(listing, new Set(['104']))).toEqual([7000]);
   });
 });
@@ -61,7 +61,7 @@ describe('a candidate', () => {
     return mayBeServer({ ...one, facts: { ...one.facts, image: change.image ?? 'app' } });
   };
 
-  it('is told by image, command or port', () => {
+  it('is recognized by its image, command or port', () => {
     expect(like({})).toBe(false);
     expect(like({ port: 5432 })).toBe(false);
     expect(like({ image: 'bitnami/valkey:8' })).toBe(true);

@@ -44,7 +44,7 @@ const s = server(
   { port: 26_379 },
 );
 
-it('is a topology like ours: shape, roles, places, ids', () => {
+it('discovered servers form a topology with a shape, roles, positions and ids, like a created one', () => {
   const [one, other] = topologies([m, r, s]).sort((a, b) => b.nodes.length - a.nodes.length);
   if (!one || !other) throw new Error('two topologies');
   expect(one).toMatchObject({ origin: 'discovered', shape: 'sentinel', state: 'complete', spec: undefined });
@@ -60,7 +60,7 @@ it('is a topology like ours: shape, roles, places, ids', () => {
   expect(monitoredMasterName(one)).toBe('mymaster');
 });
 
-it('counts who says that it is master, after a failover too', () => {
+it('the node that reports itself as master is the intended master, also after a failover', () => {
   const stopped = server(row('m', '172.17.0.2', { state: 'exited' }), undefined, { lastTopologyId: 'T' });
   const next = { ...server(row('r', '172.17.0.3'), master('y')), lastTopologyId: 'T' };
   const [one] = topologies([stopped, next]);
@@ -103,7 +103,7 @@ it('finds a master under the address that its replica uses, whatever its own is'
   expect(one && follower && masterOf(follower, one)).toBe(lead);
 });
 
-it('has rows in the tree, and offers nothing on who is not here, nor removal', () => {
+it('a discovered topology has tree rows, but no removal, and no actions on a node that was not found', () => {
   const [one] = topologies([m, r, s]).sort((a, b) => b.nodes.length - a.nodes.length);
   if (!one) throw new Error('a topology');
   const whole = topologyRow(one);

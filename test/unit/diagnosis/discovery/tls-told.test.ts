@@ -21,20 +21,20 @@ test.each([
   else expect(read(content)?.shouldUseTls ?? false).toBe(false);
 });
 
-test('clients are asked for certificates unless it is said that they are not', () => {
+test('client certificates are required unless tls-auth-clients is no or optional', () => {
   const own = { certificate: 's.crt', key: 's.key', passphrase: undefined };
   expect(read(FILES)?.files).toEqual({ authority: 'ca.crt', own, mutual: true });
   for (const some of ['no', 'optional'])
     expect(read(`${FILES}tls-auth-clients ${some}`)?.files).toEqual({ authority: 'ca.crt', mutual: false });
 });
 
-test('as a client it shows what is meant for clients, with the passphrase of that key', () => {
+test('the client certificate and its key’s passphrase are preferred to those of the server', () => {
   const client = 'tls-client-cert-file c.crt\ntls-client-key-file c.key\ntls-client-key-file-pass "a b"\n';
   const own = { certificate: 'c.crt', key: 'c.key', passphrase: 'a b' };
   expect(read(`${FILES}tls-key-file-pass other\n${client}`)?.files.own).toEqual(own);
 });
 
-test('without an authority its own certificate may vouch for itself', () => {
+test('without a CA file, the server’s own certificate is used as the authority', () => {
   expect(read('tls-port 1\ntls-cert-file s.crt')?.files).toEqual({
     authority: 's.crt',
     own: undefined,

@@ -28,7 +28,7 @@ it.each([
   [['cache', 'cache-copy'], 'cache'],
   [['r1', 'r2'], 'r1'],
   [['left', 'right'], 'left'],
-])('calls %j %s', ([m = '', r = ''], name) => {
+])('gives a topology of the containers %j the name %s', ([m = '', r = ''], name) => {
   expect(identities(pair(m, r, 2)).map((i) => i.name)).toEqual([name]);
 });
 
@@ -38,7 +38,7 @@ it('calls a Compose project by its name, and its topologies by their services wh
   expect(both.map((i) => i.name)).toEqual(['shop (cache)', 'shop (queue)']);
 });
 
-it('believes no project that Compose would not accept', () => {
+it('ignores a project label that Compose would not accept', () => {
   const rawLabels = { 'com.docker.compose.project': '../../x; reboot' };
   const [found] = identities([server(row('cache', '172.17.0.2', { rawLabels }), master('a'))]);
   expect(found?.name).toBe('cache');

@@ -194,7 +194,7 @@ test.each<[string, ClusterChange['open'], string, Record<string, typeof keys>?]>
     'n2 is migrating slot 7, which it does not own',
     { n2: keys },
   ],
-])('an open slot: %s', (_, opened, sentence, more = {}) => {
+])('an open slot gets one finding that describes its state: %s', (_, opened, sentence, more = {}) => {
   expect(saidOf(changed(cluster({ open: opened ?? {} }), more))).toEqual([sentence]);
 });
 
@@ -208,7 +208,7 @@ test('what a replica repeats of its master’s open slots is not counted twice',
   expect(saidOf(cluster({ open: repeated }))).toEqual(['The migration of slot 7 from n0 to n2 has stalled']);
 });
 
-test('the remedy holds what a repair is planned from', () => {
+test('a finding’s remedy has the slots or replicas that its repair needs', () => {
   const [found] = evaluateNow(cluster({ slots: hole }), 1000);
   expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'coverSlots', slots: [[5001, 5460]] } });
   const [lost] = evaluateNow(lose(['n0', 'n2'])(cluster()), 1000);
@@ -218,7 +218,7 @@ test('the remedy holds what a repair is planned from', () => {
 const remedyOf = (t: TopologySnapshot, rule: string) =>
   evaluateNow(t, 1000).find((f) => f.rule === rule)?.remedy;
 
-test('causes come before what they bring about', () => {
+test('causes are listed before their effects', () => {
   expect(evaluateNow(cluster({ slots: hole, state: 'fail' }), 1000).map((f) => f.rule)).toEqual([
     'unassigned-slots',
     'refuses-all',
@@ -242,7 +242,7 @@ const failedOver = (): TopologySnapshot => {
   });
 };
 
-test('a master without replica gets the node back that is stopped, else what can be spared', () => {
+test('for a master without a replica, the remedy starts its stopped node, or else advises adding a replica', () => {
   expect(remedyOf(failedOver(), 'bare-master')).toEqual({
     kind: 'action',
     repair: { kind: 'startNodes', nodes: ['t/n0'] },
@@ -266,7 +266,7 @@ test('a repair that would be refused is not offered', () => {
   );
 });
 
-test('keys in slots of nobody are told', () => {
+test('keys in unassigned slots are reported', () => {
   const t = changed(cluster({ slots: hole }), { n2: withEvidence({ strayKeys: [{ slot: 5002, keys: 4 }] }) });
   const [found] = evaluateNow(t, 1000);
   expect(saidOf(t)).toEqual(['460 slots are unassigned, and some contain keys: 5001–5460']);

@@ -44,7 +44,7 @@ const takeOver = (t: TopologySnapshot) =>
 test.each<[string, TopologySnapshot, string]>([
   ['a cluster', oneOfThree(), 'All 16384 slots are served by 3 masters'],
   ['a replication', besideContainers('up'), 'n0 is master; 2 of 2 replicas in sync'],
-])('%s whose masters on other engines are up is well', (_, t, sentence) => {
+])('%s whose masters on other engines are up is healthy', (_, t, sentence) => {
   expect(rulesOf(t)).toEqual([]);
   expect(outageOf(t)).toBeUndefined();
   expect(topologyHealth(t).level).toBe('ok');

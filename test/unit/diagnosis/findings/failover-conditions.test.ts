@@ -267,10 +267,13 @@ test.each([
   ...halts('cluster', 'n0', /\? Unknown: the master is not running, and has not been replaced yet$/),
   ['sentinel', 'n4 n5', 'silent', silent, /\? Unknown: no answer from n4, n5$/] as const,
   ['cluster', 'n0 n2', 'silent', silent, /\? Unknown: no answer from n0, n2$/] as const,
-])('%s, before the others notice that %s are %s', (shape, names, _, change, answer) => {
-  const t = changed(SHAPES[shape](), on(names.split(' '), change));
-  expect(render(failoverOutlook(failoverConditions(t, [])))).toMatch(answer);
-});
+])(
+  '%s: the failover outlook already takes into account that %s are %s, before the others notice',
+  (shape, names, _, change, answer) => {
+    const t = changed(SHAPES[shape](), on(names.split(' '), change));
+    expect(render(failoverOutlook(failoverConditions(t, [])))).toMatch(answer);
+  },
+);
 
 test('two masters promise no failover, also before they are a finding', () => {
   const t = changed(working(), { n2: answering(master()) });
@@ -405,7 +408,7 @@ test.each<[string, string, boolean]>([
   ['resetchannels +@all', 'publish', false],
   ['&__sentinel__:* +@all', 'publish', true],
   ['&news.* +@all', 'publish', false],
-])('on Redis 6.2, “%s” and %s: %s', (rules, command, isPermitted) => {
+])('on Redis 6.2, the ACL rules “%s” permit %s: %s', (rules, command, isPermitted) => {
   expect(aclPermits(rules.split(' '), command, ['@admin', '@dangerous'], true)).toBe(isPermitted);
 });
 

@@ -211,33 +211,39 @@ test.each<[string, string, string | undefined, string]>([
   ['another alias, with unknown settings', '127.0.5.11', undefined, 'no-master'],
   ['the usual address, where it does not listen', '127.0.0.1', '127.0.5.12', 'no-master'],
   ['an alias, while it listens on all', '127.0.5.11', '* -::*', 'link-to-itself'],
-])('a replica that misses its master at its own port of %s', (_, masterHost, bind, rule) => {
-  const silent = observed(0, { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' });
-  const replica = observed(1, replicaWith(0, { link: 'down', linkDownSeconds: 9, masterHost }));
-  const nodes = [
-    { ...silent, container: undefined, host: masterHost },
-    {
-      ...replica,
-      container: undefined,
-      host: '127.0.5.12',
-      port: 6379,
-      evidence: { at: 1, settings: { ...(bind && { bind }) } },
-    },
-  ];
-  expect(findingsOf({ ...topology('replication', nodes), origin: 'address' })[0]?.rule).toBe(rule);
-});
+])(
+  'a replica whose master is at its own port of %s is said to follow itself only if it listens there',
+  (_, masterHost, bind, rule) => {
+    const silent = observed(0, { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' });
+    const replica = observed(1, replicaWith(0, { link: 'down', linkDownSeconds: 9, masterHost }));
+    const nodes = [
+      { ...silent, container: undefined, host: masterHost },
+      {
+        ...replica,
+        container: undefined,
+        host: '127.0.5.12',
+        port: 6379,
+        evidence: { at: 1, settings: { ...(bind && { bind }) } },
+      },
+    ];
+    expect(findingsOf({ ...topology('replication', nodes), origin: 'address' })[0]?.rule).toBe(rule);
+  },
+);
 
 test.each([
   ['127.77.0.2', 'no-master'],
   ['127.0.0.1', 'link-to-itself'],
-])('on the built-in engine, a replica that misses its master at %s', (masterHost, rule) => {
-  const silent = { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' } as const;
-  const unlinked = replicaWith(0, { link: 'down', linkDownSeconds: 9, masterHost });
-  const nodes = [silent, unlinked].map((answer, n) =>
-    observed(n, answer, { port: 6379, container: { ip: `127.77.0.${n + 2}` } }),
-  );
-  expect(findingsOf(topology('replication', nodes))[0]?.rule).toBe(rule);
-});
+])(
+  'on the built-in engine, a replica that misses its master at %s follows itself only if that is 127.0.0.1',
+  (masterHost, rule) => {
+    const silent = { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' } as const;
+    const unlinked = replicaWith(0, { link: 'down', linkDownSeconds: 9, masterHost });
+    const nodes = [silent, unlinked].map((answer, n) =>
+      observed(n, answer, { port: 6379, container: { ip: `127.77.0.${n + 2}` } }),
+    );
+    expect(findingsOf(topology('replication', nodes))[0]?.rule).toBe(rule);
+  },
+);
 
 const dualStack = (bind: string) =>
   withEvidence({
@@ -249,7 +255,7 @@ const dualStack = (bind: string) =>
   });
 
 test.each(['0.0.0.0', '0.0.0.0 ::1'])(
-  'nodes that use the IPv6 address of a master with “bind %s”',
+  'nodes that use the IPv6 address of a master with “bind %s” get that cause, and a repair',
   (bind) => {
     const cause = `n0 does not listen on IPv6 (bind ${bind})`;
     const lost = [3, 4, 5].map((n) => [

@@ -110,7 +110,7 @@ const EXITS: [cause: string, log: string[]][] = [
 const causeOf = (lines: readonly string[]): string | undefined =>
   findKnownMessage(findFatalLine(parse(lines)), FATAL_MESSAGES)?.cause.key;
 
-test.each(EXITS)('the cause of an exit: %s', (cause, log) => {
+test.each(EXITS)('the cause of an exit is found in the log: %s', (cause, log) => {
   expect(causeOf(log)).toContain(cause);
 });
 

@@ -47,7 +47,7 @@ test.each([
   expect(saidOf(on(machines, t))).toEqual([]);
 });
 
-test('most masters are on one machine: one of them fails over to another machine', () => {
+test('if most masters are on one machine, the repair fails one of them over to another machine', () => {
   const t = on('abacca', cluster());
   expect(saidOf(t)).toEqual(['If a fails, the cluster stops: 2 of 3 masters are on it']);
   expect(advice(t)).toEqual(['spreadMasters']);
@@ -107,18 +107,18 @@ test('with two machines, one of them always has most masters', () => {
   ]);
 });
 
-test('a machine that has no room for another master passes on its own first', () => {
+test('a machine with no room for another master first hands one of its own masters on', () => {
   const planned = planRepair({ kind: 'spreadMasters' }, on('ababbc', cluster()), new Map());
   expect(planned.kind === 'repair' && planned.steps.map(({ node }) => node.name)).toEqual(['n5', 'n1']);
 });
 
-test('a master and its replicas are on the same machine', () => {
+test('a master on the same machine as its replicas is reported, except in plain replication', () => {
   expect(saidOf(on('aabccb', cluster()))).toEqual(['If a fails, slots 0–5460 are not served']);
   expect(saidOf(on('aaabcd', watched()))).toEqual(['If a fails, no replica can take over']);
   expect(saidOf(on('aaa', replication()))).toEqual([]);
 });
 
-test('most sentinels are on one machine', () => {
+test('a machine with most of the sentinels is reported as vital for a failover', () => {
   expect(saidOf(on('abcaab', watched()))).toEqual([
     'If a fails, the sentinels cannot fail over: 2 of 3 sentinels are on that machine',
   ]);

@@ -33,7 +33,7 @@ test.each([
     'unwritable-file/s1 s2',
     undefined,
   ],
-])('a finding told before is, now, %s', (_, now, id, wanted) => {
+])('the id of an earlier finding resolves to %s', (_, now, id, wanted) => {
   const found = findCurrentFinding(now, id);
   expect(typeof wanted === 'string' ? found?.id : found).toBe(wanted);
 });

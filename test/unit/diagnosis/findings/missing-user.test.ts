@@ -17,13 +17,16 @@ test.each([
   ['password', 'copy', /^n1 sends the password of the user repl to .*, but masteruser is not set$/],
   ['closed', 'copy', /^n1 sends the password of the user repl to .*, but masteruser is not set$/],
   ['password', 'typo', /^n1 logs in with a user or password that/],
-] as const)('default user: %s; the replica sends “%s” without a name', (unnamed, fingerprint, said) => {
-  const t = changed(replication(), {
-    n0: withConfig({ access: { unnamed, users: ['default', 'repl'], passwords } }),
-    n1: (node) =>
-      withConfig({ masterLogin: { user: undefined, fingerprint } })(
-        answering(replicaWith(0, { link: 'down', linkDownSeconds: -1 }))(node),
-      ),
-  });
-  expect(saidOf(t)).toContainEqual(expect.stringMatching(said));
-});
+] as const)(
+  'default user: %s; a replica that sends “%s” without a user name is told why its login fails',
+  (unnamed, fingerprint, said) => {
+    const t = changed(replication(), {
+      n0: withConfig({ access: { unnamed, users: ['default', 'repl'], passwords } }),
+      n1: (node) =>
+        withConfig({ masterLogin: { user: undefined, fingerprint } })(
+          answering(replicaWith(0, { link: 'down', linkDownSeconds: -1 }))(node),
+        ),
+    });
+    expect(saidOf(t)).toContainEqual(expect.stringMatching(said));
+  },
+);

@@ -25,7 +25,7 @@ const repairs = (changes: Parameters<typeof changed>[1]) =>
   modulesTwice.find(changed(replication(), changes)).map(({ severity, remedy }) => ({ severity, remedy }));
 const by = (repair: Repair) => ({ kind: 'action', repair });
 
-test('nodes that run are told of together; one that has ended is started, or replaced where the engine starts it', () => {
+test('running nodes share one warning; an exited node is started, and a restarting one gets the module repair', () => {
   expect(repairs({ n0: affected, n1: affected, n2: ended })).toEqual([
     { severity: 'error', remedy: by({ kind: 'startNodes', nodes: ['t/n2'] }) },
     { severity: 'warning', remedy: by({ kind: 'loadModulesOnce', nodes: ['t/n0', 't/n1'] }) },

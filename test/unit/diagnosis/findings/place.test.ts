@@ -24,7 +24,7 @@ test.each([
   ['192.168.1.20', 'unknown'],
   ['10.0.1.2', 'unknown'],
   ['redis-old', 'unknown'],
-])('the place of %s is %s', (host, place) => {
+])('the address %s is classified as %s', (host, place) => {
   expect(classifyAddress(host, together)).toBe(place);
 });
 
@@ -45,6 +45,9 @@ test.each([
     true,
   ],
   ['the name of a removed container', 'redis-old', followingFrom('redis-old', 'down'), false],
-])('whether a silent server may be out of sight: %s', (_, host, topology, expected) => {
-  expect(mayRunOutsideEngine(host, topology)).toBe(expected);
-});
+])(
+  'a silent server at %s may run outside the engine only if the address can be another machine’s',
+  (_, host, topology, expected) => {
+    expect(mayRunOutsideEngine(host, topology)).toBe(expected);
+  },
+);

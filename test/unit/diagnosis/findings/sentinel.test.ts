@@ -199,7 +199,7 @@ test('a file that a sentinel cannot save does not show the password that it was 
   expect(rulesOf(changed(t, all(says({ flags: ['master', 's_down'] }))))).toContain('no-auth-pass');
 });
 
-test('fewer than three', () => {
+test('fewer than three sentinels are a finding', () => {
   const t = watched();
   const two = changed(
     { ...t, nodes: t.nodes.slice(0, 5) },
@@ -211,7 +211,7 @@ test('fewer than three', () => {
   expect(saidOf(two)).toEqual(['There are 2 sentinels; at least 3 are needed']);
 });
 
-test('the setting under a wrong name is told with the name that is monitored', () => {
+test('a setting under a wrong master name is reported with the name that is monitored', () => {
   const t = changed(watched(), {
     n3: file('sentinel monitor mymaster 10.0.0.2 6379 2\nsentinel down-after-milliseconds master 5000'),
   });
@@ -220,7 +220,7 @@ test('the setting under a wrong name is told with the name that is monitored', (
   expect(found?.evidence).toEqual([{ node: 'n3', words: 'sentinel down-after-milliseconds master …' }]);
 });
 
-test('which user is refused, and by whom, is told without a secret', () => {
+test('the finding names the refused user and the server that refuses it, without the password', () => {
   const strange = 'sentinel monitor t 1 2 2\nsentinel auth-user t old\nsentinel auth-pass t s3cret';
   const t = changed(watched(), { ...letIn(BY_NAME), n3: file(strange), n4: file(strange) });
   const [lacking, refused] = evaluateNow(t, 1000).filter((f) => f.rule === 'no-auth-pass');

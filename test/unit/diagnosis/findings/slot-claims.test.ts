@@ -16,7 +16,7 @@ const range = fc
 /** What each of three masters is said to own, by each of two who say it. */
 const said = fc.array(fc.array(range, { maxLength: 3 }), { minLength: 6, maxLength: 6 });
 
-test('who claims a slot is told in pieces as it would be slot by slot', async () => {
+test('slot claims computed by ranges match those computed slot by slot', async () => {
   await fc.assert(
     fc.property(said, fc.array(fc.integer({ min: 0, max: LAST }), { maxLength: 30 }), (lists, asked) => {
       const snapshot = cluster({
@@ -43,7 +43,7 @@ test('who claims a slot is told in pieces as it would be slot by slot', async ()
   );
 });
 
-test('neighbouring pieces for which a test holds are one range', () => {
+test('adjacent slot ranges that match a condition are merged into one', () => {
   const claims = slotClaims(cluster());
   expect(slotsWhere(claims, ({ claimants }) => claimants.length === 1)).toEqual([[0, LAST]]);
   expect(slotsWhere(claims, ({ claimants }) => claimants.length === 0)).toEqual([]);

@@ -18,11 +18,11 @@ import { master } from '../../../fixtures/offline/observed';
 const twoMasters = () => changed(replication(), { n2: answering(master()) });
 const writable = { n1: answering(replicaWith(0, { readOnly: false })) };
 
-test('rules have names of their own', () => {
+test('every rule has a unique id', () => {
   expect(new Set(ALL_RULES.map((r) => r.id)).size).toBe(ALL_RULES.length);
 });
 
-test('what may pass by itself is told only when it has lasted, and begins anew when it ceased', () => {
+test('a problem that may be transient is reported only once it has lasted, and its timer resets when it ends', () => {
   const first = evaluateRules(twoMasters(), new Map(), 1000);
   expect(first.findings).toEqual([]);
   const soon = evaluateRules(twoMasters(), first.since, 20_999);
@@ -33,7 +33,7 @@ test('what may pass by itself is told only when it has lasted, and begins anew w
   expect([well.findings, well.since.size]).toEqual([[], 0]);
 });
 
-test('nothing else is wrong with what is unfinished, and nothing with what is stopped as a whole', () => {
+test('an unfinished topology has only that finding, and a fully stopped one has none', () => {
   expect(evaluateNow({ ...twoMasters(), state: 'incomplete' }, 1)).toMatchObject([
     { rule: 'unfinished-creation', remedy: { repair: { kind: 'finishCreation' } } },
   ]);
@@ -55,7 +55,7 @@ test('a topology with an unfinished change is not healthy', () => {
   expect(diagnosedHealth(t, findings).level).toBe('warning');
 });
 
-test('the worst comes first, and into the health', () => {
+test('the most severe finding comes first, and is the headline of the health', () => {
   const t = changed(twoMasters(), writable);
   const found = evaluateNow(t, 1);
   expect(found.map((f) => f.severity)).toEqual(['error', 'warning']);
@@ -67,7 +67,7 @@ test('the worst comes first, and into the health', () => {
   expect(render(shortDiagnosis(t, found))).toBe('2 nodes claim to be master: n0, n2 (and 1 other problem)');
 });
 
-test('what is not well and no finding tells of is said too, once', () => {
+test('a node’s problem that no finding covers is added to the health, and a covered one is not repeated', () => {
   const t = changed(replication(), { ...writable, n2: stopped });
   expect(render(diagnosedHealth(t, evaluateNow(t, 1)).sentence)).toBe(
     'n1 is a replica but accepts writes; n2: stopped',
@@ -95,7 +95,7 @@ test('only findings count as other problems; what only the nodes show is named',
   );
 });
 
-test('a diagnosis tells of versions, nodes, findings and views, and of no secret', () => {
+test('a diagnostics report has versions, nodes, findings and views, and no secret', () => {
   const t = changed(cluster(), {
     n1: (n) => ({
       ...withEvidence({})(n),

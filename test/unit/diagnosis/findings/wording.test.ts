@@ -121,15 +121,18 @@ test.each<[string, string, Partial<NodeEvidence>, boolean]>([
   ],
   ['is in protected mode', '0.0.0.0', { settings: { 'protected-mode': 'yes' } }, false],
   ['has unknown settings', '0.0.0.0', { config: undefined }, false],
-])('the port of a demoted master that %s', (_, publishedOn, more, isBlamed) => {
-  const stray = replicaWith(9, { link: 'down', linkDownSeconds: -1 });
-  const node = withEvidence({ startsAsMaster: true, ...more })(
-    observed(0, stray, { container: { publishedOn } }),
-  );
-  const found =
-    findingsOf(topology('replication', [node])).find(({ rule }) => rule === 'demoted-master') ??
-    expect.unreachable();
-  expect(/likely cause is its open port.*0\.0\.0\.0:6379.*Close the port/.test(render(found.why))).toBe(
-    isBlamed,
-  );
-});
+])(
+  'the port of a demoted master that %s is blamed only if anyone can connect to it',
+  (_, publishedOn, more, isBlamed) => {
+    const stray = replicaWith(9, { link: 'down', linkDownSeconds: -1 });
+    const node = withEvidence({ startsAsMaster: true, ...more })(
+      observed(0, stray, { container: { publishedOn } }),
+    );
+    const found =
+      findingsOf(topology('replication', [node])).find(({ rule }) => rule === 'demoted-master') ??
+      expect.unreachable();
+    expect(/likely cause is its open port.*0\.0\.0\.0:6379.*Close the port/.test(render(found.why))).toBe(
+      isBlamed,
+    );
+  },
+);

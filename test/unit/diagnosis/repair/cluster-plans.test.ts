@@ -56,17 +56,17 @@ describe('covering slots', () => {
   const cover = (nodes: NodeSnapshot[], counts = NONE) =>
     lines(planRepair({ kind: 'coverSlots', slots: [[7, 7]] }, cluster(...nodes), counts));
 
-  it('gives an empty slot to the one that has least', () => {
+  it('gives an empty slot to the master with the fewest slots', () => {
     expect(cover(all)).toEqual(['n0: MULTI; CLUSTER ADDSLOTSRANGE 7 7; CLUSTER BUMPEPOCH; EXEC']);
   });
 
-  it('gives a slot to the one that holds its keys', () => {
+  it('gives a slot to the master that holds its keys', () => {
     expect(cover(all, keys({ n2: { 7: 1 } }))).toEqual([
       'n2: MULTI; CLUSTER ADDSLOTSRANGE 7 7; CLUSTER BUMPEPOCH; EXEC',
     ]);
   });
 
-  it('of several holders to the one with most, and brings it the keys of the others', () => {
+  it('gives a slot with keys on several masters to the one with most, and migrates the other keys there', () => {
     expect(cover(all, keys({ n1: { 7: 1 }, n2: { 7: 3 } }))).toEqual([
       'n2: MULTI; CLUSTER ADDSLOTSRANGE 7 7; CLUSTER BUMPEPOCH; EXEC',
       'n1: CLUSTER SETSLOT 7 IMPORTING n2; MIGRATE 10.0.0.4 6381 "" 0 … KEYS …; CLUSTER SETSLOT 7 STABLE',
@@ -95,7 +95,7 @@ describe('covering slots', () => {
 });
 
 describe('two owners', () => {
-  it('the one with fewer keys gives up before the other claims: else it would throw its keys away', () => {
+  it('the owner with fewer keys gives the slot up before the other claims it, so that its keys are not deleted', () => {
     const nodes = [
       says(0),
       says(1, {
@@ -128,7 +128,7 @@ describe('open slots', () => {
   const close = (nodes: NodeSnapshot[], counts = NONE) =>
     lines(planRepair({ kind: 'closeSlots', slots: [5] }, cluster(...nodes), counts));
 
-  it('leave the choice where they are plainly half-way', () => {
+  it('leave the choice to the user if the migration is plainly half-way', () => {
     const nodes = [
       says(0, { open: open('migrating', 'B') }),
       says(1, { open: open('importing', 'A') }),
@@ -161,24 +161,27 @@ describe('open slots', () => {
     ['only one imports', [[], open('importing', 'A'), []], {}],
     ['only the owner migrates', [open('migrating', 'B'), [], []], {}],
     ['one migrates what it does not own', [[], open('migrating', 'C'), []], { n1: { 5: 1 } }],
-  ] as const)('otherwise end with their owner, closed everywhere: %s', (_, opened, held) => {
-    const said = close(
-      opened.map((o, n) => says(n as 0 | 1 | 2, { open: o })),
-      keys(held),
-    );
-    // Clients may still create keys on a node that is importing.
-    const holders = ['n1', 'n2'].filter(
-      (name, i) => name in held || opened[i + 1]?.[0]?.kind === 'importing',
-    );
-    expect(said.filter((l) => l.includes('MIGRATE')).map((l) => l.slice(0, 2))).toEqual(holders);
-    for (const [n, o] of opened.entries())
-      if (o.length > 0) expect(said).toContain(`n${n}: CLUSTER SETSLOT 5 STABLE`);
-    expect(said.join()).not.toContain('SLOTSRANGE');
-  });
+  ] as const)(
+    'are otherwise closed everywhere, and their keys go back to the owner: %s',
+    (_, opened, held) => {
+      const said = close(
+        opened.map((o, n) => says(n as 0 | 1 | 2, { open: o })),
+        keys(held),
+      );
+      // Clients may still create keys on a node that is importing.
+      const holders = ['n1', 'n2'].filter(
+        (name, i) => name in held || opened[i + 1]?.[0]?.kind === 'importing',
+      );
+      expect(said.filter((l) => l.includes('MIGRATE')).map((l) => l.slice(0, 2))).toEqual(holders);
+      for (const [n, o] of opened.entries())
+        if (o.length > 0) expect(said).toContain(`n${n}: CLUSTER SETSLOT 5 STABLE`);
+      expect(said.join()).not.toContain('SLOTSRANGE');
+    },
+  );
 });
 
 describe('the rest', () => {
-  it('forgets only those that do not answer', () => {
+  it('forgets only nodes that do not respond', () => {
     const two = cluster(says(0), says(1));
     const forget = (id: string) => lines(planRepair({ kind: 'forgetNodes', clusterIds: [id] }, two, NONE));
     expect(forget('C')).toEqual(['n0: CLUSTER FORGET C', 'n1: CLUSTER FORGET C']);
@@ -194,7 +197,7 @@ describe('the rest', () => {
     ]);
   });
 
-  it('gives all but one a new epoch; where they have the highest, another goes ahead', () => {
+  it('bumps all but one of equal epochs; if they are the highest, another master is bumped first', () => {
     const epoch = (a: number, b: number, c: number) => (p: ClusterPeer) => ({
       ...p,
       configEpoch: { A: a, B: b, C: c }[p.id] ?? 0,

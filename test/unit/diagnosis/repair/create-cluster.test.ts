@@ -16,25 +16,35 @@ test.each([
   [`sh -c "redis-cli --cluster create ${SIX} --cluster-replicas $N"`, false],
   ['redis-cli --cluster create a:1 b:1 c:1 --cluster-replicas 0', false],
   ['redis-server --cluster-enabled yes', false],
-])('whether %s makes six masters', (command, expected) => {
+])('the command %s is checked for whether it creates six masters without replicas', (command, expected) => {
   expect(createsOnlyMasters(command, 6)).toBe(expected);
 });
 
 test.each([
   [true, 'masters-only'],
   [false, 'with-replicas'],
-])('if the owner’s command makes only masters is %s, the default is %s', (isMeantAsMaster, preferred) => {
-  const t = cluster();
-  const nodes = t.nodes.map((node, i): NodeSnapshot => {
-    const myId = 'abcdef'.charAt(i);
-    const self = clusterPeer(myId, { flags: ['myself', 'master'], masterId: undefined, slots: [] });
-    const view = { myId, state: 'fail' as const, slotsAssigned: 0, currentEpoch: 0, open: [], peers: [self] };
-    const answer = master(0, [], view);
-    return {
-      ...node,
-      answer: answer.kind === 'data' ? { ...answer, server: { ...answer.server, keys: 0 } } : answer,
-      evidence: evidence({ isMeantAsMaster }),
-    };
-  });
-  expect(planRepair({ kind: 'createCluster' }, { ...t, nodes }, new Map())).toMatchObject({ preferred });
-});
+])(
+  'the owner’s command creates only masters: %s; the default strategy is then %s',
+  (isMeantAsMaster, preferred) => {
+    const t = cluster();
+    const nodes = t.nodes.map((node, i): NodeSnapshot => {
+      const myId = 'abcdef'.charAt(i);
+      const self = clusterPeer(myId, { flags: ['myself', 'master'], masterId: undefined, slots: [] });
+      const view = {
+        myId,
+        state: 'fail' as const,
+        slotsAssigned: 0,
+        currentEpoch: 0,
+        open: [],
+        peers: [self],
+      };
+      const answer = master(0, [], view);
+      return {
+        ...node,
+        answer: answer.kind === 'data' ? { ...answer, server: { ...answer.server, keys: 0 } } : answer,
+        evidence: evidence({ isMeantAsMaster }),
+      };
+    });
+    expect(planRepair({ kind: 'createCluster' }, { ...t, nodes }, new Map())).toMatchObject({ preferred });
+  },
+);

@@ -24,7 +24,7 @@ describe('monitoring anew', () => {
   const anew = (sentinels: readonly string[], nodes: readonly NodeSnapshot[]) =>
     plan({ kind: 'monitorMaster', sentinels, masterName: 't' }, nodes);
 
-  it('lets all forget before the first is told, with the settings of one that is right', () => {
+  it('removes the master from all wrong sentinels first, then monitors it with the settings of a correct one', () => {
     const nodes = [...data, watcher(2), watcher(3, ELSEWHERE), watcher(4, ELSEWHERE)];
     expect(anew(['t/n3', 't/n4'], nodes)).toEqual([
       'n3: SENTINEL REMOVE t',
@@ -63,7 +63,7 @@ describe('resetting', () => {
       new Map(),
     );
 
-  it('goes one by one, waits until each knows all, and 30 s between', () => {
+  it('resets one sentinel at a time, waits until it knows all nodes again, and pauses 30 s in between', () => {
     const planned = reset([...data, watcher(2), watcher(3)]);
     if (planned.kind !== 'repair') throw new Error('a plan');
     expect(lines(planned)).toEqual(['n2: SENTINEL RESET t', 'n3: SENTINEL RESET t']);
@@ -96,7 +96,7 @@ describe('resetting', () => {
 });
 
 describe('the master’s password', () => {
-  it('goes without the name of the user that was refused', () => {
+  it('is set together with clearing the auth-user that was refused', () => {
     const logins = [{ name: 't', user: 'old' }];
     const named = {
       ...watcher(3),
@@ -145,7 +145,7 @@ describe('a sentinel’s file in its new place', () => {
   const FILE =
     'port 1\nsentinel monitor mymaster 10.0.0.2 6379 2\nsentinel down-after-milliseconds master 5000\nsentinel myid old\nsentinel auth-pass mymaster p\n';
 
-  it('gives a setting for a strange name to the one that is monitored', () => {
+  it('moves a setting for an unknown master name to the name that is monitored', () => {
     expect(rewriteSentinelFile(FILE, undefined)).toContain(
       'sentinel down-after-milliseconds mymaster 5000\n',
     );

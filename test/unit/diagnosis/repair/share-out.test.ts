@@ -10,7 +10,7 @@ function* numbers(seed: number): Generator<number> {
   }
 }
 
-it('fills the write-up’s hole with the master that stands around it', () => {
+it('a gap in a master’s range goes to that master, and the other unassigned slots to the empty masters', () => {
   const slots = [...Array(324).keys()]
     .map((i) => 1037 + i)
     .concat([...Array(10_923).keys()].map((i) => 5461 + i));
@@ -27,7 +27,7 @@ it('fills the write-up’s hole with the master that stands around it', () => {
   ]);
 });
 
-it('gives every slot to somebody, and nobody gets more than who has least needs', () => {
+it('every slot is assigned, and no master that gets slots ends more than one above the smallest', () => {
   const random = numbers(7);
   const next = (below: number) => (random.next().value ?? 0) % below;
   for (let round = 0; round < 300; round++) {

@@ -12,7 +12,7 @@ client-output-buffer-limit replica 256mb 64mb 60
 requirepass "s3cret word"
 `;
 
-test('a file’s comments and empty lines say nothing', () => {
+test('comments and empty lines of a file are left out, and its password is masked', () => {
   expect(maskedConfigLines(file)).toEqual([
     'port 7000',
     'maxmemory 64mb',
@@ -35,9 +35,10 @@ describe('changes since', () => {
     ['unheard-of', '7'],
   ]);
 
-  test('the same in other words is no change', () => expect(findRuntimeChanges(file, same)).toEqual([]));
+  test('the same value in another notation is no change', () =>
+    expect(findRuntimeChanges(file, same)).toEqual([]));
 
-  test('a change of what the file says, and of a known default, is told', () => {
+  test('a value that differs from the file, or from a known default, is reported', () => {
     const running = new Map([...same, ['maxmemory', '100'], ['maxclients', '50']]);
     expect(findRuntimeChanges(file, running)).toEqual([
       { directive: 'maxmemory', inFile: true, expected: '64mb', running: '100' },
@@ -45,7 +46,7 @@ describe('changes since', () => {
     ]);
   });
 
-  test('a changed password is told without either of them', () => {
+  test('a changed password is reported with both values masked', () => {
     const [change] = findRuntimeChanges(file, new Map([...same, ['requirepass', 'other']]));
     expect(change).toEqual({ directive: 'requirepass', inFile: true, expected: MASK, running: MASK });
   });

@@ -87,7 +87,7 @@ const write = (findings: Partial<NodeDetails>, say = (t: Parameters<typeof rende
     say,
   );
 
-test('a data node: container, addresses, offsets, cluster view, configuration; no secret', () => {
+test('a data node’s report has its container, addresses, offsets, cluster view and configuration, but no secret', () => {
   const written = write({});
   for (const line of [
     '# orders-7000',
@@ -123,7 +123,7 @@ test('a container that is gone says so and hides nothing else', () => {
   expect(written).toContain('without a configuration file');
 });
 
-test('a sentinel: what it monitors and knows', () => {
+test('a sentinel’s report shows what it monitors, the replicas that it knows, and its TILT mode', () => {
   const master = flatReplyToMap([
     'name',
     'orders',

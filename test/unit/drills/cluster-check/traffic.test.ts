@@ -202,7 +202,7 @@ test.for([
   ['commands that arrive one by one', [resp('get k:1'), resp('set k:2 v'), 2], false],
   ['a batch in one slot', [resp('get {k}:1, get {k}:2, publish news x'), 3], false],
   ['one transaction', [resp('multi, get k:1, get k:2, exec'), 4], false],
-] as const)('tells a possible pipeline across nodes from what is none: %s', ([, chunks, expected]) => {
+] as const)('a pipeline is reported only if it may span nodes: %s', ([, chunks, expected]) => {
   expect(forwarded(chunks)).toEqual(expected ? ['depends pipeline PIPELINE k:*'] : []);
 });
 

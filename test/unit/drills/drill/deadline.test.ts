@@ -43,11 +43,14 @@ test.each<[string, Partial<ProgramImpact>, string, string]>([
   ['is not back', { outcome: 'gone', ending: 'silent' }, 'failed', 'unknown'],
   ['hung for the whole hold', { hung: true }, 'failed', 'failed'],
   ['lost writes', { lostWrites: 1 }, 'failed', 'failed'],
-])('the verdict on a program that %s, with and without enough time', (_, facts, whole, shortened) => {
-  const cutShort = { ...BACK, ...facts, cutShort: true };
-  expect([programVerdict({ ...BACK, ...facts }), programVerdict(cutShort)]).toEqual([whole, shortened]);
-  expect(isProgramImpact(cutShort)).toBe(true);
-});
+])(
+  'if the time was cut short, a program that %s is unknown unless it hung or lost writes',
+  (_, facts, whole, shortened) => {
+    const cutShort = { ...BACK, ...facts, cutShort: true };
+    expect([programVerdict({ ...BACK, ...facts }), programVerdict(cutShort)]).toEqual([whole, shortened]);
+    expect(isProgramImpact(cutShort)).toBe(true);
+  },
+);
 
 test('a program that was not given its time is not said to have stayed away', () => {
   expect(render(summarizePrograms([{ ...BACK, outcome: 'gone', cutShort: true }]))).toBe(

@@ -66,7 +66,7 @@ test('writes are counted per 100 ms, from a second before the fault to the last 
   expect(countPerInterval([], fault, fault + 3_600_000)).toHaveLength(1800);
 });
 
-test('a report is known again after it was stored; one that is malformed is not', () => {
+test('a stored report is accepted when it is read back, and a malformed one is not', () => {
   const report = result(felt('a', { ...waited, lost: undefined, refusals: [{ words: 'x', times: 1 }] }));
   const stored = () => JSON.parse(JSON.stringify({ ...report, events: [{ afterMs: 1, what: text('x') }] }));
   expect(isDrillReport(stored())).toBe(true);
@@ -86,16 +86,16 @@ test('a report is known again after it was stored; one that is malformed is not'
 describe('what is learnt', () => {
   const told = (outcome: DrillReport) => drillLessons(outcome).map((lesson) => render(lesson));
 
-  test('nothing from a drill that nobody noticed', () => {
+  test('a drill that no client noticed gets no explanation', () => {
     expect(told(result(felt('a')))).toEqual([]);
   });
 
-  test('that nobody took over, though somebody should have', () => {
+  test('a failover that was expected and did not happen is pointed out', () => {
     const stayed = { ...result(felt('a', waited)), masterAfter: 'a' };
     expect(told(stayed)).toEqual([expect.stringContaining('No replica took over within 9.0 s')]);
   });
 
-  test('what a wait was made of, why others waited too, and why something was lost', () => {
+  test('the wait, the errors on other shards and the lost writes are each explained', () => {
     const others = felt('b', { refusals: [{ words: 'CLUSTERDOWN The cluster is down', times: 3 }] });
     expect(told(result(felt('a', { ...waited, lost: 2 }), others))).toEqual([
       expect.stringContaining('considered down after 5.0 s without a reply (cluster-node-timeout)'),
@@ -122,7 +122,7 @@ describe('what is learnt', () => {
   });
 });
 
-test('the course of events has the steps of entries in their order, from the moment on', () => {
+test('the course of events lists entries and their steps in order of time, from the fault on', () => {
   const entry = (at: number, what: string) =>
     ({ id: what, at, kind: 'engine', severity: 'info', what: text(what), nodes: [] }) as const;
   const step = { id: 's', kind: 'role', severity: 'info', nodes: [] } as const;
@@ -141,7 +141,7 @@ test('the course of events has the steps of entries in their order, from the mom
   ]);
 });
 
-test('the report has a row for each wait, and what writes were told', () => {
+test('the report has a row for each wait, and the errors that writes got', () => {
   const waits = [...waited.waits, { fromMs: 12_000, forMs: 300 }];
   const refusals = [{ words: 'connect ECONNREFUSED', times: 34 }];
   const events = [{ afterMs: 5100, what: text('r is master') }];

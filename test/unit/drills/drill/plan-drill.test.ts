@@ -47,12 +47,12 @@ function cluster(masters: number, replicas = true): TopologySnapshot {
 }
 
 describe('who helps when a node goes away', () => {
-  test('nobody in a replication group', () => {
+  test('no replica takes over in plain replication', () => {
     const t = topology('replication', replicated);
     expect(expectedRecoveryOf(t, first(t)).kind).toBe('none');
   });
 
-  test('a replica under sentinels that reach their quorum, after the silence that they wait for', () => {
+  test('a replica takes over after the sentinels’ timeout, if they can reach their quorum', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
     expect(expectedRecoveryOf(t, first(t))).toMatchObject({ kind: 'failover', silenceMs: 3000 });
     const lonely = topology('sentinel', [...replicated, watcher(5, 'NOQUORUM 1 usable Sentinels.')]);
@@ -61,7 +61,7 @@ describe('who helps when a node goes away', () => {
     );
   });
 
-  test('a replica in a cluster, if enough masters are left to vote and there is one', () => {
+  test('in a cluster, a replica takes over if there is one and enough masters are left to vote', () => {
     const [three, two, bare] = [cluster(3), cluster(2), cluster(3, false)];
     expect(expectedRecoveryOf(three, first(three))).toMatchObject({ kind: 'failover', silenceMs: 15_000 });
     expect(render(expectedRecoveryOf(two, first(two)).expect)).toMatch(/too few masters/);
@@ -77,7 +77,7 @@ describe('who helps when a node goes away', () => {
 });
 
 describe('a plan', () => {
-  test('writes to the master that is concerned first, and to two others', () => {
+  test('writes first to the master of the affected shard, and also to two others', () => {
     const t = cluster(5);
     const third = t.nodes.find((n) => n.name === 'n7');
     if (!third) throw new Error('no replica');
@@ -94,7 +94,7 @@ describe('a plan', () => {
     expect(planned(planDrill(t, first(t), 'restart')).maxFaultMs).toBe(5000);
   });
 
-  test('is refused for what does not run, and where nobody can write anyway', () => {
+  test('is refused for a stopped node, and if no master responds', () => {
     const stopped = observed(1, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
     const t = topology('replication', [observed(0, master()), stopped]);
     expect(possibleFaults(stopped, t)).toEqual([]);
@@ -124,7 +124,7 @@ describe('a plan', () => {
       expect(planned(planDrill(t, victim, 'freeze')).mastersToWrite.map(({ name }) => name)).toEqual(['n0']);
   });
 
-  test('nobody is killed who alone has the data, unless it is all on disk', () => {
+  test('refuses to kill the only node with the data, unless it has an append-only file', () => {
     const lone = topology('replication', [observed(0, master())]);
     for (const persistence of ['none', 'rdb'] as const)
       expect(refusal(planDrill(lone, first(lone), 'kill', persistence))).toMatch(
@@ -214,7 +214,7 @@ describe('a plan', () => {
     expect([rescued('ababc'), rescued('abaab')]).toEqual(['failover', 'none']);
   });
 
-  test('no cable is pulled of what others made: it might get another address', () => {
+  test('offers no network cut for a discovered node, whose address might change, or on the built-in engine', () => {
     const t = topology('replication', replicated);
     expect(possibleFaults(first(t), t)).toContain('cutOff');
     const found = { ...t, origin: 'discovered' } as const;

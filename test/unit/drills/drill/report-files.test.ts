@@ -30,7 +30,7 @@ test('a report is copied and saved as the same Markdown, under a name that says 
   expect(basename(proposal)).toBe('sessions-drill-2026-11-22-12-03.md');
 });
 
-test('who closes the dialog has saved nothing; a report that is gone is refused', async () => {
+test('closing the save dialog cancels, and a report that no longer exists is refused', async () => {
   await expect(saveDrillReport(context, 't', at)).rejects.toThrow(Cancelled);
   await expect(copyDrillReport(context, 't', 2)).rejects.toThrow('This report no longer exists.');
 });

@@ -47,7 +47,7 @@ test.each([
   await expect(scriptCommand(saved(name, content))).rejects.toThrow(cause);
 });
 
-test('so are a missing file and a folder', async () => {
+test('a missing file and a folder are refused with the cause', async () => {
   await expect(scriptCommand(join(folder, 'missing.sh'))).rejects.toThrow('no such file');
   await expect(scriptCommand(folder)).rejects.toThrow('folder');
 });

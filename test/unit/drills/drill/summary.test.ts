@@ -66,7 +66,7 @@ beforeEach(() => {
   seen = 0;
 });
 
-test('one Enter freezes the master under the workspace’s server', async () => {
+test('one Enter chooses the defaults: run the workspace’s server.js and freeze the master', async () => {
   const folder = openFolder({ 'server.js': '' });
   const done = summary();
   const shown = await next();

@@ -17,7 +17,7 @@ const REPLY = [
   '',
 ].join('\n');
 
-test('CLIENT LIST: who is connected, with which library, and what they did', () => {
+test('CLIENT LIST is parsed into each client’s name, library, kind and last command', () => {
   const [api, subscriber, jobs, master, ...more] = parseClientList(REPLY);
   expect(more).toEqual([]);
   expect(api).toEqual({
@@ -56,7 +56,7 @@ test('connections between modules are no programs, and their commands are not co
 });
 
 describe('INFO', () => {
-  test('commandstats: a rejected command was not called, a failed one was', () => {
+  test('commandstats: rejected and failed calls both count as refused, and failed ones not as done', () => {
     const info = parseInfo(
       '# Commandstats\r\ncmdstat_set:calls=5,usec=53,usec_per_call=53.00,rejected_calls=10,failed_calls=0\r\ncmdstat_client|list:calls=3,usec=9,usec_per_call=3.00,rejected_calls=0,failed_calls=1\r\n',
     );
@@ -65,7 +65,7 @@ describe('INFO', () => {
       ['client|list', { done: 2, refused: 1 }],
     ]);
   });
-  test('errorstats: only the words of servers, since scripts can use any', () => {
+  test('errorstats: only the servers’ own error codes are kept, since scripts can use any', () => {
     const info = parseInfo('errorstat_READONLY:count=10\r\nerrorstat_secret-of-a-script:count=2\r\n');
     expect([...refusalCounts(info)]).toEqual([['READONLY', 10]]);
   });

@@ -53,26 +53,29 @@ test.each([
 test.each([
   ['take turns on a channel, as for a lock', true, 'survived'],
   ['stay subscribed', false, 'failed'],
-])('if two clients %s, and only one at a time is subscribed after the fault', (_, takesTurns, expected) => {
-  const { connect, fail, takeOver, verdict } = scene();
-  const before = [connect(), connect()];
-  for (const client of before) {
-    if (takesTurns) {
-      client.call('subscribe lock', 29_000, { isSubscribed: true });
-      client.call('unsubscribe lock', 29_300);
+])(
+  'two clients that %s pass with one subscriber at a time after the fault only if they took turns',
+  (_, takesTurns, expected) => {
+    const { connect, fail, takeOver, verdict } = scene();
+    const before = [connect(), connect()];
+    for (const client of before) {
+      if (takesTurns) {
+        client.call('subscribe lock', 29_000, { isSubscribed: true });
+        client.call('unsubscribe lock', 29_300);
+      }
+      client.call('subscribe lock', 29_900, { isSubscribed: true });
     }
-    client.call('subscribe lock', 29_900, { isSubscribed: true });
-  }
-  fail();
-  for (const client of before) client.onClientEnd(FAULT);
-  takeOver();
-  const client = connect();
-  for (let at = 36_000; at < END; at += 400) {
-    client.call('unsubscribe lock', at);
-    client.call('subscribe lock', at + 100, { isSubscribed: true });
-  }
-  expect(verdict()?.verdict).toBe(expected);
-});
+    fail();
+    for (const client of before) client.onClientEnd(FAULT);
+    takeOver();
+    const client = connect();
+    for (let at = 36_000; at < END; at += 400) {
+      client.call('unsubscribe lock', at);
+      client.call('subscribe lock', at + 100, { isSubscribed: true });
+    }
+    expect(verdict()?.verdict).toBe(expected);
+  },
+);
 
 test('replies on a connection that a program has left do not prolong its interruption', () => {
   const { connect, fail, takeOver, verdict } = scene();

@@ -124,13 +124,16 @@ test.each([
   ['the same work', 'incr visits', 'survived'],
   ['work on other keys', 'incr sales', 'failed'],
   ['other work', 'rpush visits', 'failed'],
-])('a program that names only its first connection, and then does %s without a name', (_, next, expected) => {
-  const { connect, fail, takeOver, verdict } = scene();
-  const first = connect('old', 'worker');
-  first.repeat('incr visits', FAULT);
-  fail();
-  first.onServerEnd(FAULT);
-  takeOver();
-  connect().goOn(next, 39_250);
-  expect(verdict()).toMatchObject({ name: 'worker', verdict: expected });
-});
+])(
+  'a named program that reconnects without a name and does %s survives only if the work is the same',
+  (_, next, expected) => {
+    const { connect, fail, takeOver, verdict } = scene();
+    const first = connect('old', 'worker');
+    first.repeat('incr visits', FAULT);
+    fail();
+    first.onServerEnd(FAULT);
+    takeOver();
+    connect().goOn(next, 39_250);
+    expect(verdict()).toMatchObject({ name: 'worker', verdict: expected });
+  },
+);

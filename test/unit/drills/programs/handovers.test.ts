@@ -15,23 +15,26 @@ test.each([
   ['swap roles', STANDS_BY, LEADS, 'survived'],
   ['both stand by', STANDS_BY, STANDS_BY, 'failed'],
   ['go on without their leader', [], LEADS, 'failed'],
-])('two peers that %s', (_, first, second, verdict) => {
-  const log = newTrafficLog();
-  const work = (name: string, period: readonly [number, number], lines: string[]): void =>
-    connect(log, log.master).play([
-      { at: period[0], line: `CLIENT SETNAME ${name}` },
-      ...lines.flatMap((line) => every(400, period, line)),
+])(
+  'of two peers that %s, the former leader passes only if it hands its work over and goes on',
+  (_, first, second, verdict) => {
+    const log = newTrafficLog();
+    const work = (name: string, period: readonly [number, number], lines: string[]): void =>
+      connect(log, log.master).play([
+        { at: period[0], line: `CLIENT SETNAME ${name}` },
+        ...lines.flatMap((line) => every(400, period, line)),
+      ]);
+    work('a', BEFORE, LEADS);
+    work('b', BEFORE, STANDS_BY);
+    log.beginFault('old', FAULT, 'kill');
+    log.changeMaster('new', TAKEOVER);
+    work('a', AFTER, first);
+    work('b', AFTER, second);
+    endFaultForPrograms(log, END, true);
+    const programs = excuseHandedOverWork(forwardedEvidence(log, 'forwarder', END));
+    expect(programs.map((one) => programVerdict(judgeProgram(one, { at: FAULT, until: END })))).toEqual([
+      verdict,
+      'survived',
     ]);
-  work('a', BEFORE, LEADS);
-  work('b', BEFORE, STANDS_BY);
-  log.beginFault('old', FAULT, 'kill');
-  log.changeMaster('new', TAKEOVER);
-  work('a', AFTER, first);
-  work('b', AFTER, second);
-  endFaultForPrograms(log, END, true);
-  const programs = excuseHandedOverWork(forwardedEvidence(log, 'forwarder', END));
-  expect(programs.map((one) => programVerdict(judgeProgram(one, { at: FAULT, until: END })))).toEqual([
-    verdict,
-    'survived',
-  ]);
-});
+  },
+);

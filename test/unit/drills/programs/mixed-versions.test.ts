@@ -52,9 +52,12 @@ test.each<[string, string, Listed[], Listed[], Listed[], string[]]>([
     ['? failed', 'ioredis unknown'],
   ],
   ['may be either of two', '', [NODE, PYTHON], [OLD], [], ['ioredis unknown', 'redis-py unknown']],
-])('a program that %s', (_, name, before, after, beside, expected) => {
-  expect(verdicts(handOver(name, before, after, beside))).toEqual(expected);
-});
+])(
+  'across server versions, a program that %s gets the right library and verdict',
+  (_, name, before, after, beside, expected) => {
+    expect(verdicts(handOver(name, before, after, beside))).toEqual(expected);
+  },
+);
 
 test.each(['api', ''])('“%s” is one program in a cluster with both versions', (name) => {
   const log = observe({
@@ -92,7 +95,7 @@ test.each([
   ['ioredis', ['ioredis survived']],
   ['redis-py 8.1.0', ['ioredis survived', 'redis-py unknown']],
 ])(
-  'a connection that is slow to introduce itself, and is listed once with the library “%s”',
+  'a new connection that is listed once with the library “%s” is another program only if that differs',
   (library, expected) => {
     const slow = client({ id: 'slow', library, command: 'client|setinfo', ageSeconds: 1 });
     const log = observe({

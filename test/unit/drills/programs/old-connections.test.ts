@@ -186,12 +186,15 @@ test.each([
   ['every 2 s', every(2000, [FAULT - 1000, UNDONE], 'CLUSTER SLOTS'), true],
   ['every 10 s', every(10_000, [0, UNDONE], 'CLUSTER SLOTS'), undefined],
   ['while the cluster is down', every(1000, [FAULT + 1000, TAKEOVER], 'CLUSTER SLOTS'), undefined],
-])('whether a client that asks for the slots %s refreshes them often enough', (_, questions, expected) => {
-  const { log } = frozen();
-  connect(log, 'other').play(questions);
-  endFaultForPrograms(log, UNDONE, true);
-  expect(judgeLog(log)?.behavior?.refreshesSlots).toBe(expected);
-});
+])(
+  'a client that asks for the slots %s counts as refreshing them only if it does so regularly and often',
+  (_, questions, expected) => {
+    const { log } = frozen();
+    connect(log, 'other').play(questions);
+    endFaultForPrograms(log, UNDONE, true);
+    expect(judgeLog(log)?.behavior?.refreshesSlots).toBe(expected);
+  },
+);
 
 test.each([
   [['news', 'expired'], 'survived', undefined],

@@ -252,12 +252,15 @@ test.each([
   ['all its channels', ['inbox:abc', 'orders', 'news'], 'survived', undefined],
   ['all but one', ['inbox:abc', 'news'], 'failed', ['SUBSCRIBE orders']],
   ['a new inbox and the others', ['inbox:xyz', 'orders', 'news'], 'survived', undefined],
-])('a program that subscribes again to %s', (_, again, verdict, missingWork) => {
-  const subscribe = (at: number, channels: string[]): Exchange => ({
-    at,
-    line: `SUBSCRIBE ${channels.join(' ')}`,
-    reply: channels.map((_, i) => `*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:${i + 1}`).join('\r\n'),
-  });
-  const found = forwarded([subscribe(START, ['news', 'orders', 'inbox:abc']), subscribe(TAKEOVER, again)]);
-  expect([found?.verdict, found?.missingWork]).toEqual([verdict, missingWork]);
-});
+])(
+  'a program that subscribes again to %s survives only if no lasting channel is missing',
+  (_, again, verdict, missingWork) => {
+    const subscribe = (at: number, channels: string[]): Exchange => ({
+      at,
+      line: `SUBSCRIBE ${channels.join(' ')}`,
+      reply: channels.map((_, i) => `*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:${i + 1}`).join('\r\n'),
+    });
+    const found = forwarded([subscribe(START, ['news', 'orders', 'inbox:abc']), subscribe(TAKEOVER, again)]);
+    expect([found?.verdict, found?.missingWork]).toEqual([verdict, missingWork]);
+  },
+);

@@ -142,7 +142,7 @@ test('a program of a cluster that loses one shard for good is gone, although the
   expect(impactsOf(log)).toMatchObject([{ outcome: 'unaffected' }]);
 });
 
-test('whoever seldom sends anything is not reported as interrupted', () => {
+test('a program that seldom sends anything is not reported as interrupted', () => {
   // One command every 4 s, as for the last 100 s.
   const count = (ms: number) => 25 + Math.floor((ms + 2000) / 4000);
   const log = observe({ a: (ms) => ({ clients: [client({ commands: count(ms) })], sets: [count(ms), 0] }) });

@@ -51,7 +51,7 @@ describe('a master that continues after it was replaced', () => {
     expect(render(summarizePrograms(all))).toMatch(/^api hung for 7\.\d s\.$/);
   });
 
-  test('so has one that moves right afterwards', () => {
+  test('a program that moves right afterwards has hung too', () => {
     const log = failover([{}], [], (ms) => (ms < 5000 ? [] : [{ id: '2' }]));
     expect(impactsOf(log, {}, { held: [{ node: 'a', until: AT + 4950 }] })).toMatchObject([{ hung: true }]);
   });
@@ -129,14 +129,17 @@ describe('a master that continues after it was replaced', () => {
     ['unlikely', false, 0, 9],
     ['unlikely', true, 0, undefined],
     ['unknown', true, 0, 9],
-  ])('acknowledgment %s, moved before: %s', (acknowledgment, hadMoved, lost, possibly) => {
-    const log = failover([{}], [], (ms) => (hadMoved || ms > 7000 ? [{ id: '2' }] : []));
-    const dropped = [
-      { program: programIdentityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
-    ];
-    const [api] = impactsOf(log, {}, { dropped });
-    expect([api?.lostWrites, api?.possiblyLostWrites]).toEqual([lost, possibly]);
-  });
+  ])(
+    'dropped writes count as lost, possibly lost or neither by their acknowledgment (%s; moved before: %s)',
+    (acknowledgment, hadMoved, lost, possibly) => {
+      const log = failover([{}], [], (ms) => (hadMoved || ms > 7000 ? [{ id: '2' }] : []));
+      const dropped = [
+        { program: programIdentityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
+      ];
+      const [api] = impactsOf(log, {}, { dropped });
+      expect([api?.lostWrites, api?.possiblyLostWrites]).toEqual([lost, possibly]);
+    },
+  );
 
   test.each(['likely', 'unlikely'] as const)(
     'acknowledgment %s: a program that moved two seconds before may have read the replies',
@@ -150,7 +153,7 @@ describe('a master that continues after it was replaced', () => {
     },
   );
 
-  test('if it lost writes that nobody saw, those of its programs are unknown', () => {
+  test('makes the verdict on its programs unknown if it lost writes that nobody saw', () => {
     const all = impactsOf(
       failover([{}], [], () => [{ id: '2' }]),
       {},

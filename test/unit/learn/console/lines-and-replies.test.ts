@@ -36,7 +36,7 @@ test.each(['get "a', "get 'a\\'", 'get "a"b'])('%s is malformed', (line) => {
   expect(splitCommandLine(line)).toBeUndefined();
 });
 
-test('joined words are split into the same', () => {
+test('joining words into a command line and splitting it gives the same words', () => {
   const words = ['', 'a b', '"', "it's", 'a\\b', '\n', '你\u3000好', '{0..1}'];
   expect(splitCommandLine(joinCommandLine(words))?.map(decodeUtf8)).toEqual(words);
 });

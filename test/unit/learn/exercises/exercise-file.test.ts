@@ -63,7 +63,7 @@ describe.each(readdirSync(join(projectDir, 'media/exercises')))('%s', (file) => 
   });
 });
 
-test('what has one meaning is read in its standard form', () => {
+test('lenient spellings, such as numbers in quotes or another case, are read in their standard form', () => {
   const content = `\uFEFF// Mine
     { "$schema": "x", "title": { "en": "Mine", "zh-CN": "我的" },\u00a0"kind": "Repair", "help": "false", "summary": null,
       "topology": { "shape": "Cluster", "replicas": "0" },

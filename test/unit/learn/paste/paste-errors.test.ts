@@ -21,7 +21,7 @@ test.each([
   expect(plan(text, unmet()).commands).toMatchObject([{ expectsError: true }]);
 });
 
-test('an error that a sentence introduces is not', () => {
+test('an error that a sentence introduces is not expected of the command above it', () => {
   const text = 'incr a\n\nOther clients may see:\n(error) ERR not a number';
   expect(plan(text, unmet()).commands).toMatchObject([{ expectsError: false }]);
 });

@@ -12,11 +12,11 @@ test('a REPLICAOF in a sentence goes to the chosen node, and is offered to the o
   ]);
 });
 
-test('it is asked about if the text names no server', () => {
+test('the user is asked for the node of a REPLICAOF in a sentence if the text names no server', () => {
   expect(rows(SENTENCE)).toEqual([expect.stringMatching(/^\?> replicaof .*choose the node/)]);
 });
 
-test('it is not ticked if the sentence may speak against it', () => {
+test('a REPLICAOF in a sentence is not ticked if the sentence may advise against it', () => {
   const text = 'Remove `replicaof 10.1.1.1 6379` again';
   const [alias = ''] = plan(text, withSentinels()).commands[0]?.unmatched ?? [];
   expect(rows(text, withSentinels(), { chosen: { [alias]: 'n1' } })).toEqual(
@@ -24,6 +24,6 @@ test('it is not ticked if the sentence may speak against it', () => {
   );
 });
 
-test('it has no row if it explains a command', () => {
+test('a REPLICAOF in a sentence has no row if the sentence only explains a command', () => {
   expect(rows(`${SENTENCE}\n127.0.0.1:6380> replicaof 10.1.1.1 6379`)).toHaveLength(1);
 });

@@ -152,14 +152,17 @@ test.each([
   `${ASK}\n1) "127.0.0.1"\n2) "7100"\n${ASK}\n1) "127.0.0.1"\n2) "7102"`,
   '$ redis-cli -p 26379 sentinel master mymaster\n1) "name"\n2) "mymaster"\n3) "ip"\n4) "127.0.0.1"\n5) "port"\n6) "7102"\n7) "runid"',
   '$ redis-cli -p 26379 info sentinel\n# Sentinel\nsentinel_masters:1\nmaster0:name=mymaster,status=ok,address=127.0.0.1:7102,slaves=2',
-])('so does its reply in %j, whichever replica is promoted here', async (reply) => {
-  expect(await afterShutdown(`${reply}\n$ redis-cli -p 7102 dbsize\n$ redis-cli -p 7101 dbsize`)).toEqual([
-    ['n1> dbsize', 'n2> dbsize'],
-    ['n2> dbsize', 'n1> dbsize'],
-  ]);
-});
+])(
+  'a sentinel’s reply in %j identifies the author’s new master, whichever replica is promoted here',
+  async (reply) => {
+    expect(await afterShutdown(`${reply}\n$ redis-cli -p 7102 dbsize\n$ redis-cli -p 7101 dbsize`)).toEqual([
+      ['n1> dbsize', 'n2> dbsize'],
+      ['n2> dbsize', 'n1> dbsize'],
+    ]);
+  },
+);
 
-test('and so does a write, unless the text expects it to fail', async () => {
+test('a write identifies the author’s new master, unless the text expects it to fail', async () => {
   const text = '$ redis-cli -p 7101 set k v\n(error) ERR no\n$ redis-cli -p 7102 set k w';
   expect(await afterShutdown(text)).toEqual([
     ['n2> set k v', 'n1> set k w'],
@@ -221,7 +224,7 @@ test('a switchover leaves two masters, unless the old one follows the new', () =
   expect(masters(`${promoted}\n127.0.0.1:6379> replicaof 127.0.0.1 6380`)).toEqual(['n1']);
 });
 
-test('so does a master’s reply that counts more replicas, and skipping leaves that command out', async () => {
+test('a master’s reply that counts more replicas pauses the run, and skipping leaves that command out', async () => {
   const text = '127.0.0.1:6379> info\nrole:master\nconnected_slaves:1\n127.0.0.1:6380> ping';
   const { pasting, run, due } = paste(text, withSentinels());
   expect([await run(), due()]).toEqual([[], 'type n1: open']);

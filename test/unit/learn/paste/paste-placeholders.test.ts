@@ -19,6 +19,9 @@ test('a variable of the shell that has one value stands for it', () => {
   expect(rows('$ port=6380\n$ redis-cli -p $port role')).toEqual(['n1> role']);
 });
 
-test.each(['port=6381', 'port=$((port + 1))', 'for port in 1 2; do :; done'])('but not after %j', (line) => {
-  expect(rows(`port=6380\n${line}\nredis-cli -p $port role`)).toEqual([]);
-});
+test.each(['port=6381', 'port=$((port + 1))', 'for port in 1 2; do :; done'])(
+  'a shell variable is not substituted after %j',
+  (line) => {
+    expect(rows(`port=6380\n${line}\nredis-cli -p $port role`)).toEqual([]);
+  },
+);

@@ -34,7 +34,7 @@ test('plain words outside the code blocks of a text are not ticked', () => {
   ]);
 });
 
-test('they are if the paste begins inside a block', () => {
+test('plain words count as commands if the paste begins inside a code block', () => {
   expect(rows('get name\n```\nNext\n```bash\nget age')).toEqual(['n2> get name', 'n2> get age']);
 });
 

@@ -39,12 +39,12 @@ test('a write that a replica refuses in the text is not ticked where it would su
   expect(rows(REFUSED)).toEqual(['n2> set a 1 (the text expects a replica, but n2 may accept this write)']);
 });
 
-test('a node that is a replica already needs none of this', () => {
+test('a node that is already a replica gets no extra REPLICAOF and no warning', () => {
   expect(rows(`${LINK}\n${REFUSED}`, WIRED)).toEqual(['n1> replicaof 10.0.0.2 6379', 'n2> set a 1']);
   expect(warnings(`${LINK}\n${REFUSED}`, WIRED)).toEqual([]);
 });
 
-test('nor does a master that is shown as a replica after its failover', () => {
+test('a master that the text shows as a replica after its failover gets no warning', () => {
   expect(warnings(`${LINK}\n${MONITOR}\n$ kill 1\n127.0.0.1:6379> info\nrole:slave`)).toEqual([]);
 });
 

@@ -23,15 +23,15 @@ test.each([
   expect(warnings(text)).toEqual([]);
 });
 
-test('it keeps its row next to the REPLICAOF of another server', () => {
+test('a server that a sentence starts keeps its row next to the REPLICAOF of another server', () => {
   expect(rows(`${TYPED}\nBring up \`${START}\` too.`)[1]).toBe('n2> replicaof 10.0.0.2 6379');
 });
 
-test('it is not ticked if the sentence may speak against it', () => {
+test('a start in a sentence is not ticked if the sentence may advise against it', () => {
   expect(rows(`Never use \`${START}\`.`)).toEqual(['n2> replicaof 10.0.0.2 6379 (may be a sentence)']);
 });
 
-test('a start that names no server is asked about, or only explains', () => {
+test('a start that names no server is asked about, or left out if a typed command does the same', () => {
   const sentence = 'One way is `redis-server --replicaof 127.0.0.1 6379`.';
   expect(rows(sentence)).toEqual([expect.stringMatching(/^\?> replicaof/)]);
   expect(warnings(sentence)).toEqual([]);
@@ -47,7 +47,7 @@ test.each([
   expect(warnings(`${command}\n${sentence}`)).toEqual([sentence]);
 });
 
-test('but not a sentence about what --cluster create does', () => {
+test('a sentence about what --cluster create does gets no warning', () => {
   const text = 'redis-cli --cluster create a:7000 b:7000 c:7000\nIt sends cluster meet to each node';
   expect(warnings(text)).toEqual([]);
 });
@@ -70,11 +70,11 @@ test.each([
   'You could look with `redis-cli -p 6380`.\nNow for something else:',
   'Try `redis-cli -p 6380 ping` first:',
   'Open `redis-cli -p $PORT`:',
-])('%j leaves it to the user', (sentence) => {
+])('after %j, the user has to choose the server for the commands below', (sentence) => {
   expect(rows(`redis-cli -p 6379\n${sentence}\nset a 1`)).toEqual([expect.stringMatching(/^\?> set a 1/)]);
 });
 
-test('a prompt knows better than such a sentence', () => {
+test('a prompt overrides the server that a sentence has selected', () => {
   expect(rows('Open `redis-cli -p 6380`:\n127.0.0.1:6379> get a\n127.0.0.1:6381> get a')[0]).toBe(
     'n0> get a',
   );

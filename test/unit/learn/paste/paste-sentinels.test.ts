@@ -7,7 +7,7 @@ test('a server with slaveof in its file is a data node, whatever its port', () =
   expect(rows(text)).toEqual(['n1> slaveof 10.0.0.2 6379', 'n2> slaveof 10.0.0.2 6379']);
 });
 
-test('so is one that answers a data command, but not one that rejects it', () => {
+test('a server that answers a data command is a data node, but not one that rejects it', () => {
   expect(rows('127.0.0.1:26379> get a\n"1"')[0]).not.toMatch(/^n[345]/);
   expect(rows('127.0.0.1:26379> get a\n(error) ERR unknown command')).toEqual(['n3> get a']);
 });

@@ -37,7 +37,7 @@ describe('a word that the server does not list', () => {
     expect(ticked('redis> json.get doc\n\n# Again\njson.get doc .', withSentinels(), list)).toHaveLength(2);
   });
 
-  test('is any word if the server has listed none', () => {
+  test('includes every word if no server has listed its commands', () => {
     const text =
       '127.0.0.1:6379> get a\n$ redis-cli get b\nredis-server --port 6380 --replicaof 127.0.0.1 6379';
     expect(rows(text, withSentinels(), { list: [] })).toEqual(

@@ -151,12 +151,12 @@ test.each([
   ['for p in 7001 7002; do\nredis-cli -p $p cluster meet 127.0.0.1 7000\ndone\nget a', 'redis-cli -p $p'],
   ['./create-cluster start\n./create-cluster create', './create-cluster create'],
   ['然后执行 slaveof 127.0.0.1 6379 命令\nget a', '然后执行'],
-])('that %j leaves out a line that connects servers is pointed out', (text, line) => {
+])('in %j, a left-out line that connects servers is pointed out', (text, line) => {
   const lines = readPaste(text, LIST).leftOut.filter(({ matters }) => matters);
   expect(lines.map((one) => one.line)).toEqual([expect.stringContaining(line)]);
 });
 
-test('but not prose about a line that runs', () => {
+test('left-out prose about a line that runs is not pointed out', () => {
   const text = '然后执行 slaveof 127.0.0.1 6379 命令\n127.0.0.1:6380> slaveof 127.0.0.1 6379';
   expect(readPaste(text, LIST).leftOut).toMatchObject([{ matters: false }]);
 });

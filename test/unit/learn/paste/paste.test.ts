@@ -73,19 +73,19 @@ test.each([
 });
 
 describe('the forms of public tutorials', () => {
-  test('a manual page: comments above calls of redis-cli', () => {
+  test('a manual page: calls of redis-cli are run, and comments and other shell lines are left out', () => {
     const text = '# Start\nredis-sentinel s.conf\n# Ask\n$ redis-cli -p 26380 sentinel masters\ncopy';
     expect(rows(text)).toEqual(['n4> sentinel masters']);
     expect(reasons(text)).toEqual(['comment', 'shell', 'comment', 'text']);
   });
 
-  test('a command reference: a prompt without an address, and a reply that says whose id is whose', () => {
+  test('a command reference: a prompt without an address works, and ids from a reply become ours', () => {
     const id = 'ab'.repeat(20);
     const text = `redis> CLUSTER NODES\n${id} 127.0.0.1:7004@17004 master - 0 0 1 connected\nredis> CLUSTER REPLICATE ${id}`;
     expect(rows(text, unmet())).toEqual(['n2> CLUSTER NODES', `n2> CLUSTER REPLICATE ${idOf(4)}`]);
   });
 
-  test('a course: a continued line, and settings with placeholders', () => {
+  test('a course: a continued line is joined, and a setting with placeholders is not ticked', () => {
     const text =
       'redis-cli --cluster create \\\n  127.0.0.1:7000 \\\n  --cluster-replicas 1\nsentinel monitor <name> <ip> <port> 2';
     expect(rows(text).slice(0, 2)).toEqual([
@@ -94,13 +94,13 @@ describe('the forms of public tutorials', () => {
     ]);
   });
 
-  test('a Chinese blog: other ports, a space before the prompt’s end, and a prompt alone', () => {
+  test('a Chinese blog: other ports, a space in the prompt and a bare prompt all lead to the right nodes', () => {
     const text =
       '$ redis-cli -h 127.0.0.1 -p 9001\n127.0.0.1:9001 > slaveof 127.0.0.1 9000\n在127.0.0.1:9000上:\n127.0.0.1:9000 > set k 你好，世界\n在从节点上:\n> slaveof no one';
     expect(rows(text)).toEqual(['n1> slaveof 10.0.0.2 6379', 'n0> set k 你好，世界', 'n1> slaveof no one']);
   });
 
-  test('a Chinese blog: a configuration file with remarks', () => {
+  test('a Chinese blog: of a configuration file with remarks, only slaveof becomes a command', () => {
     const text =
       '# 临时关闭\nsystemctl stop firewalld\nport 6380\nsave 900 1\nslaveof 192.168.1.10 6379   //主节点\nslave-read-only yes # 只读';
     expect(rows(text)).toEqual(['n1> slaveof 10.0.0.2 6379']);

@@ -73,7 +73,7 @@ describe('no I/O', () => {
     return [...chains].filter(([name]) => doesIo(name)).map(([, chain]) => chain);
   }
 
-  test('it is found through other files', () => {
+  test('I/O that a file reaches only through its imports is detected', () => {
     expect(pathsToIo(['src/topologies/failover/promote.ts'])).not.toEqual([]);
   });
 

@@ -9,7 +9,7 @@ describe('the API for other extensions', () => {
     expect(types).not.toMatch(/^\s*import\b|\brequire\(|\bimport\(/m);
   });
 
-  it('is told in docs/api.md call by call, and no call is told that there is not', () => {
+  it('has every call documented in docs/api.md, which uses no call that does not exist', () => {
     const [, body = ''] = /export interface TopologyLabApi \{([\s\S]*?)\n\}/.exec(types) ?? [];
     const calls = [...body.matchAll(/^ {2}(\w+)\(/gm)].map(([, name]) => name ?? '');
     expect(calls.length).toBeGreaterThan(5);

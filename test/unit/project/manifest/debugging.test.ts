@@ -18,7 +18,7 @@ const { configurations } = readJson<{
 }>('.vscode/launch.json');
 const labels = tasks.map(({ label }) => label);
 
-it('F5 has the tasks that it begins with, and they have their scripts', () => {
+it('the preLaunchTask of every F5 configuration exists, and so do the scripts of the tasks', () => {
   const { scripts } = readJson<{ scripts: Record<string, string> }>('package.json');
   for (const { preLaunchTask } of configurations) expect(labels).toContain(preLaunchTask);
   for (const { script, args = [], dependsOn } of tasks) {

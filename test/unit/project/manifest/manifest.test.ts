@@ -238,7 +238,7 @@ describe('menus', () => {
     }
   });
 
-  it('look for words that rows really have', () => {
+  it('test only for context values that rows really have', () => {
     const words = entries.flatMap(({ when }) => [...(when ?? '').matchAll(/\\b(\w+)\\b/g)].map(([, w]) => w));
     expect(words.length).toBeGreaterThan(10);
     for (const word of words) expect(source).toContain(`'${word}'`);

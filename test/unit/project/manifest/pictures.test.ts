@@ -16,7 +16,7 @@ describe('the pictures of README and the guides', () => {
     for (const name of files) expect(pages).toContain(`pictures/${name})`);
   });
 
-  it('are small enough, and two of them move', () => {
+  it('are small enough, and two of them are animated', () => {
     expect(files.reduce((sum, name) => sum + bytes(name).length, 0)).toBeLessThan(MAX_BYTES);
     expect(files.filter((name) => bytes(name).includes('acTL'))).toEqual([
       'failover.png',

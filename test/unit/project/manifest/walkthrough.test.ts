@@ -25,7 +25,7 @@ const texts = {
 const commandsIn = (told = '') => [...told.matchAll(/\(command:([\w.]+)\)/g)].map(([, command]) => command);
 
 describe('the walkthrough', () => {
-  it('is one, from creating to the exercises', () => {
+  it('is the only one, and has its seven steps in order, from creating to the exercises', () => {
     expect(walkthroughs).toHaveLength(1);
     expect(steps.map(({ id }) => id)).toEqual([
       'create',
@@ -38,7 +38,7 @@ describe('the walkthrough', () => {
     ]);
   });
 
-  it('leaves something to repair: a drill would undo its own fault', () => {
+  it('breaks a node with kill or stop, not with a drill, so that something is left to repair', () => {
     expect(commandsIn(texts.English['walkthrough.break.description'])).toEqual([
       'redisTopologyLab.kill',
       'redisTopologyLab.stop',

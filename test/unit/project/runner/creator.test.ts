@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { isCreatorGone, thisCreator } from '../../../lab/creator';
 
-test('a process that has ended is known to be gone, one that lives or is elsewhere is not', () => {
+test('a process that has ended counts as gone, but not a live one or one on another machine', () => {
   const [, where = ''] = /^\d+ (.+)$/.exec(thisCreator()) ?? [];
   const ended = execFileSync(process.execPath, ['-p', 'process.pid'], { encoding: 'utf8' }).trim();
   expect(isCreatorGone(`${ended} ${where}`)).toBe(true);

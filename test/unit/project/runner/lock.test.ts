@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { withAnyLock, withLock } from '../../../lab/lock';
 import { cacheDir } from '../../../lab/paths';
 
-test('one holds the lock at a time, and what a dead owner left stops nobody', async () => {
+test('only one caller holds the lock at a time, and a stale lock file blocks nobody', async () => {
   const name = `test-${process.pid}`;
   const file = join(cacheDir, `${name}.lock`);
   const done: string[] = [];
@@ -26,7 +26,7 @@ test('one holds the lock at a time, and what a dead owner left stops nobody', as
   expect(done).toHaveLength(6);
 });
 
-test('of several locks each gets the first that is free, and waits when all are held', async () => {
+test('with several locks, each caller gets the first free one, and waits when all are held', async () => {
   const names = [`test-a-${process.pid}`, `test-b-${process.pid}`];
   const hold = () => {
     const [got, over] = [Promise.withResolvers<string>(), Promise.withResolvers<void>()];

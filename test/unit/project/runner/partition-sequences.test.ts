@@ -37,7 +37,7 @@ test.each<[string, Partial<Evidence>, string[]]>([
     ['k1000', 'k9000'],
   ],
   ['a loss of another node is named', { losses: [{ node: 'new', at: '' }] }, ['k1000', 'k9000']],
-])('which of two writes count as lost silently if %s', (_, evidence, keys) => {
+])('a missing write counts as silently lost unless the evidence accounts for it: %s', (_, evidence, keys) => {
   const lost = judgeWrites(WRITES, { ...NOTHING, ...evidence }).get('lost silently') ?? [];
   expect(lost.map(({ key }) => key)).toEqual(keys);
 });

@@ -87,25 +87,34 @@ describe('the account of a sequence', () => {
   test.for([
     [1, []],
     [2, ['needlessBackup']],
-  ] as const)('judges the backup of a former master with 4 keys, if %i stay', ([left, expected]) => {
-    const keys = (length: number): Data =>
-      new Map(Array.from({ length }, (_, i) => [`0/${i}`, { value: '', expiresAt: -1 }]));
-    const account = new Account(['aof', 'aof']);
-    const observe = (step: Step, ...running: RunningNode[]): void =>
-      account.observe(0, step, { readAt: 0, running, paused: [], serving: running[0], unsettled: undefined });
-    const having = (length: number, node: RunningNode): RunningNode => ({ ...node, data: keys(length) });
-    account.enter(keys(0), () => keys(4));
-    observe({ by: 'client', work: [] }, having(4, master(0, 0)), having(4, replica(1, 0)));
-    observe({ by: 'election' }, having(4, master(1, 0)));
-    account.enter(keys(4), () => keys(left));
-    observe(
-      { by: 'us', command: 'start', nodes: [0] },
-      having(left, master(1, 0)),
-      having(left, replica(0, 0)),
-    );
-    const findings = account.close([{ name: 'saved', data: keys(4) }], 'saved');
-    expect(findings.map(({ kind }) => kind)).toEqual(expected);
-  });
+  ] as const)(
+    'calls the backup of a former master with 4 keys needless only if at least half stay (%i stay)',
+    ([left, expected]) => {
+      const keys = (length: number): Data =>
+        new Map(Array.from({ length }, (_, i) => [`0/${i}`, { value: '', expiresAt: -1 }]));
+      const account = new Account(['aof', 'aof']);
+      const observe = (step: Step, ...running: RunningNode[]): void =>
+        account.observe(0, step, {
+          readAt: 0,
+          running,
+          paused: [],
+          serving: running[0],
+          unsettled: undefined,
+        });
+      const having = (length: number, node: RunningNode): RunningNode => ({ ...node, data: keys(length) });
+      account.enter(keys(0), () => keys(4));
+      observe({ by: 'client', work: [] }, having(4, master(0, 0)), having(4, replica(1, 0)));
+      observe({ by: 'election' }, having(4, master(1, 0)));
+      account.enter(keys(4), () => keys(left));
+      observe(
+        { by: 'us', command: 'start', nodes: [0] },
+        having(left, master(1, 0)),
+        having(left, replica(0, 0)),
+      );
+      const findings = account.close([{ name: 'saved', data: keys(4) }], 'saved');
+      expect(findings.map(({ kind }) => kind)).toEqual(expected);
+    },
+  );
 
   test('objects to a hold of a replica that has everything, and to one that is left over', () => {
     const { start, kinds } = stoppedPair(1);
@@ -122,11 +131,14 @@ test.for([
   ['refusal', undefined, true],
   ['refusal', 'refusal', false],
   ['refusal', 'silentLoss', false],
-] as const)('whether %s is worse than %s of an older build', ([now, old, isWorse]) => {
-  const resultWith = (kind: FindingKind | undefined): SequenceResult => ({
-    ...{ build: 'any', sequence: planSequence(1), again: '', backups: 0, seconds: 1 },
-    outcomes: [kind === 'refusal' ? 'refused' : 'done'],
-    findings: kind ? [{ kind, step: 0, what: '' }] : [],
-  });
-  expect(regressions(resultWith(now), resultWith(old))).toHaveLength(Number(isWorse));
-});
+] as const)(
+  '%s against %s of an older build is a regression only if it is more severe',
+  ([now, old, isWorse]) => {
+    const resultWith = (kind: FindingKind | undefined): SequenceResult => ({
+      ...{ build: 'any', sequence: planSequence(1), again: '', backups: 0, seconds: 1 },
+      outcomes: [kind === 'refusal' ? 'refused' : 'done'],
+      findings: kind ? [{ kind, step: 0, what: '' }] : [],
+    });
+    expect(regressions(resultWith(now), resultWith(old))).toHaveLength(Number(isWorse));
+  },
+);

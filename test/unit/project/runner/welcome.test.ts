@@ -28,7 +28,7 @@ test.each([
   [{ sample, url, keep: true }, 'Press Ctrl+C here to stop VS Code. The sample keeps running.'],
   [{ sample: undefined, url, keep: false }, 'Press Ctrl+C here to stop VS Code.'],
   [{ sample, url: undefined, keep: false }, 'remove the sample. Nothing was installed in your VS Code.'],
-])('it says what stays', (started, words) => {
+])('the last line says how to stop, and whether the sample keeps running', (started, words) => {
   const last = welcome(started).trim().split('\n').at(-1);
   expect(last).toContain(words);
 });

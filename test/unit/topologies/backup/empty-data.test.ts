@@ -18,7 +18,10 @@ test.each([
   ['without keys', enveloped(`VALKEY081${END}`), true],
   ['with a key', enveloped(`VALKEY081\xfe\0\0\x01k\x01v${END}`), false],
   ['that commands follow', `${enveloped(`VALKEY081${END}`)}*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n`, false],
-])('a compressed snapshot %s', async (name, content, isEmpty) => {
-  writeFileSync(join(folder, name), content, 'latin1');
-  expect(await hasNoKeys([await inspectDataFile(join(folder, name))])).toBe(isEmpty);
-});
+])(
+  'a compressed snapshot %s counts as empty only if it has no key and no command follows',
+  async (name, content, isEmpty) => {
+    writeFileSync(join(folder, name), content, 'latin1');
+    expect(await hasNoKeys([await inspectDataFile(join(folder, name))])).toBe(isEmpty);
+  },
+);

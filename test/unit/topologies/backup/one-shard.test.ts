@@ -27,6 +27,6 @@ test.each<[string, Partial<Backup>, boolean]>([
     { topology: { id: 't', name: 'shop-7000' } },
     false,
   ],
-])('whether the backup of %s lacks shards', (_, changes, isPart) => {
+])('the backup of %s is marked as partial only if it may lack shards', (_, changes, isPart) => {
   expect(isOneShardBackup({ ...ofNode, ...changes })).toBe(isPart);
 });

@@ -46,7 +46,7 @@ describe('the record of saved data', () => {
     expect(readBackupLabel(backupRecordLabels(found))).toEqual(found);
   });
 
-  test('the files alone are no record, and belong to no topology', () => {
+  test('the labels of the files alone are not read as a record, and a record has no topology label', () => {
     const labels = backupFilesLabels(saved.id, saved.name, 'orders');
     expect(readBackupLabel(labels)).toBeUndefined();
     expect(Object.keys(backupRecordLabels(saved))).not.toContain(LABEL.topology);
@@ -61,12 +61,12 @@ describe('the record of saved data', () => {
     ['with a file that is its folder', { shards: [{ ...saved.shards[0], file: '..' }] }],
     ['with a count that is none', { shards: [{ ...saved.shards[0], keys: 'many' }] }],
     ['without a time', { at: undefined }],
-  ])('%s is none', (_, change) => {
+  ])('a record %s is ignored', (_, change) => {
     const record = JSON.stringify({ version: 1, ...saved, ...change });
     expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.savedRecord]: record })).toBeUndefined();
   });
 
-  test('that is no JSON is none', () => {
+  test('is ignored if it is not JSON', () => {
     expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.savedRecord]: '{' })).toBeUndefined();
   });
 });
@@ -89,7 +89,7 @@ describe('the name of saved data', () => {
     expect(safetyBackupName('shop', saved.at, [{ ...saved, name }])).toBe(`${name}-2`);
   });
 
-  test('is suggested so that it is free', () => {
+  test('is suggested with a number if the plain name is taken', () => {
     expect(suggestedBackupName('orders', [{ ...saved, name: 'orders' }])).toBe('orders-2');
   });
 });

@@ -25,9 +25,12 @@ test.each([
   ['beside buffers that do not count', { mem_not_counted_for_evict: 5 * MB }, 12, 0, true],
   ['that also fills the backlog', { repl_backlog_active: 1, repl_backlog_size: 10 * MB }, 6, 0, false],
   ['of no size on a full server', { used_memory: 30 * MB }, 0, 0, true],
-])('room for data %s', (_, fields, incoming, freed, fits) => {
-  expect(describeMemoryShortage('a', memory(fields), incoming * MB, freed * MB) === undefined).toBe(fits);
-});
+])(
+  'data %s gets a warning of a memory shortage only if it does not fit',
+  (_, fields, incoming, freed, fits) => {
+    expect(describeMemoryShortage('a', memory(fields), incoming * MB, freed * MB) === undefined).toBe(fits);
+  },
+);
 
 test('the limit of a container counts without maxmemory', () => {
   const problem = (limit: number) =>

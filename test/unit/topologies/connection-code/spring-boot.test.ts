@@ -32,7 +32,7 @@ test.each<[Partial<ConnectionInfo>, string[]]>([
     { shape: 'sentinel', password: true, user: 'app' },
     [...SENTINELS, 'username=app', PASSWORD, 'sentinel.username=app', `sentinel.${PASSWORD}`, ...FOLLOWING],
   ],
-])('the properties for %j', (changes, expected) => {
+])('a connection with %j gets the matching Spring Boot properties', (changes, expected) => {
   expect(propertiesFor(changes)).toEqual(expected);
 });
 

@@ -26,11 +26,14 @@ test.each([
   [FAR, '0.0.0.0', 'far.example', undefined],
   [FAR, '127.0.0.1', '127.0.0.1', 'far.example'],
   ['tcp://[fd00::7]:2376', '0.0.0.0', 'fd00::7', undefined],
-])('what %s publishes on %s is reached at %s, and alone on %s', (engine, publishedOn, host, onlyOn) => {
-  const info = connectionInfo(cluster(engine, publishedOn), 'host', false);
-  const outside = { host, port: 6379 };
-  expect(info).toMatchObject({ nodes: [outside], natMap: [{ inside: INSIDE, outside }], onlyOn });
-});
+])(
+  'a port that %s publishes on %s is reached at %s (reachable only on: %s)',
+  (engine, publishedOn, host, onlyOn) => {
+    const info = connectionInfo(cluster(engine, publishedOn), 'host', false);
+    const outside = { host, port: 6379 };
+    expect(info).toMatchObject({ nodes: [outside], natMap: [{ inside: INSIDE, outside }], onlyOn });
+  },
+);
 
 test('a client in a container needs no map and no machine’s name, wherever the engine is', () => {
   const info = connectionInfo(cluster(FAR, '127.0.0.1'), 'containers', false);
@@ -74,7 +77,7 @@ test('an IPv6 address stands in brackets where a port follows it', () => {
   });
 });
 
-test('a name is no address: StackExchange.Redis resolves it', () => {
+test('StackExchange.Redis code uses DnsEndPoint for a host name, and IPEndPoint for an address', () => {
   const csharp = CODE_GENERATORS.find(({ language }) => language === 'csharp');
   expect(csharp?.code(sentinels(FAR))).toContain('new DnsEndPoint("far.example", 6379)');
   expect(csharp?.code(sentinels(HERE))).toContain('new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)');

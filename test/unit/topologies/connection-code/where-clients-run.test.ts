@@ -30,7 +30,7 @@ describe('a cluster for clients on this machine', () => {
     for (const of of [spec(), spec('containers')]) expect(conf(of)).not.toContain('announce');
   });
 
-  test('is known again by its label', () => {
+  test('is read back from its label', () => {
     expect(readSpec(JSON.stringify(spec('host')), 'cluster')).toEqual(spec('host'));
     expect(readSpec(JSON.stringify({ ...spec(), clients: 'moon' }), 'cluster')).toBeUndefined();
   });

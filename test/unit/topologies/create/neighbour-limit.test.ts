@@ -6,14 +6,14 @@ import { withNeighbourAdvice } from '../../../../src/topologies/create/form-clus
 
 const failed = new Failure(text('It failed'), { why: 'no reply', remedies: ['showLog'] });
 
-test('a cluster too large for the machine’s memory of neighbours is told of it', () => {
+test('the failure of a cluster that is too large for the kernel’s neighbor table advises raising gc_thresh3', () => {
   const told = withNeighbourAdvice(failed, 33);
   if (!(told instanceof Failure) || !told.next) throw new Error('no advice');
   expect(render(told.next)).toContain('gc_thresh3=4224');
   expect(told).toMatchObject({ what: failed.what, why: 'no reply', remedies: ['showLog'] });
 });
 
-test('a smaller one, and what is no failure, stay as they are', () => {
+test('the failure of a smaller cluster, and an error that is no Failure, get no such advice', () => {
   expect(withNeighbourAdvice(failed, 32)).toBe(failed);
   const defect = new TypeError('x');
   expect(withNeighbourAdvice(defect, 100)).toBe(defect);

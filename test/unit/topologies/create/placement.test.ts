@@ -63,7 +63,7 @@ test('on a single engine, nodes have no machine, and one of them is the first', 
   expect(firstOnEachMachine(nodes)).toEqual(nodes.slice(0, 1));
 });
 
-test('the first node on each machine', () => {
+test('firstOnEachMachine gives the first node of each machine', () => {
   const nodes = ['b', 'a', 'b', 'c', 'a'].map((machine, index) => ({ machine, index }));
   expect(firstOnEachMachine(nodes).map(({ index }) => index)).toEqual([0, 1, 3]);
 });

@@ -22,7 +22,7 @@ const plan = (shape: Shape, changes: object = {}, secrets = {}) => {
 };
 
 describe('seats', () => {
-  test('a cluster counts shard by shard', () => {
+  test('the nodes of a cluster are numbered shard by shard', () => {
     expect(
       nodeSpecs(defaultSpec('cluster', 'orders', 'x')).map((s) => `${s.name} ${s.role} ${s.shard}`),
     ).toEqual([
@@ -136,7 +136,8 @@ describe('passwords in configuration files', () => {
   );
   test('a bare value, as CONFIG REWRITE may leave it, is understood', () =>
     expect(requirepassIn('port 1\nrequirepass abc\n')).toBe('abc'));
-  test('none', () => expect(requirepassIn('# requirepass x\nport 1\n')).toBeUndefined());
+  test('a commented-out requirepass gives no password', () =>
+    expect(requirepassIn('# requirepass x\nport 1\n')).toBeUndefined());
 });
 
 test.each([
@@ -146,5 +147,5 @@ test.each([
   ],
   ['Valkey server v=9.1.2 sha=00000000:0 malloc=jemalloc', { product: 'valkey', major: 9, minor: 1 }],
 ])('%s', (printed, version) => expect(parseServerVersion(printed)).toMatchObject(version));
-test('what is no server is not taken for one', () =>
+test('the version output of another program gives no server version', () =>
   expect(parseServerVersion('nginx version: 1.2')).toBeUndefined());

@@ -16,7 +16,7 @@ test('on this machine a port is reached on the loopback, or on the address that 
   expect(at('unix:///x', '192.168.1.5')).toMatchObject({ address: '192.168.1.5:7000', onlyOn: undefined });
 });
 
-test('on another machine its name leads there, but nobody outside reaches its loopback', () => {
+test('a remote engine’s port is reached by the machine’s name, but a loopback port only on that machine', () => {
   for (const engine of ['ssh://me@far:2222/run/docker.sock', 'tcp://far:2376', 'https://far']) {
     expect(at(engine, '0.0.0.0')).toMatchObject({ address: 'far:7000', onlyOn: undefined });
     expect(at(engine, '127.0.0.1')).toMatchObject({ address: '127.0.0.1:7000', onlyOn: 'far' });

@@ -42,7 +42,7 @@ test('a cluster that was made for clients in containers and sends them to this m
   expect(JSON.parse(formatTopologyFile(currentSpecOf(now)))).toMatchObject({ clients: 'host' });
 });
 
-test('one that was made for clients on this machine and sends them to containers now, too', () => {
+test('a cluster that was made for clients on this machine and now sends them to containers is exported as it is now', () => {
   const now = cluster('host', undefined);
   const { compose, script } = exported(now);
   expect(compose + script).not.toContain('announce');

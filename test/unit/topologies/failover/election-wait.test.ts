@@ -52,8 +52,16 @@ test.each([
   ['its own, which expires before the voters are ready', scheduled(4000), [won(4000)], false, 16_300],
   ['its own, which a forced failover wins again', won(4000), [won(4000)], true, 0],
   ['its own, which has expired for a forced failover too', won(11_000), [], true, 9300],
-] as const)('the wait after %s', (_, own, forMaster, isForced, waitMs) => {
-  expect(
-    electionWaitMs({ candidateElection: own, electionsForMaster: forMaster, nodeTimeoutMs: 5000, isForced }),
-  ).toBe(waitMs);
-});
+] as const)(
+  'the wait before the next election is computed from the previous one: %s',
+  (_, own, forMaster, isForced, waitMs) => {
+    expect(
+      electionWaitMs({
+        candidateElection: own,
+        electionsForMaster: forMaster,
+        nodeTimeoutMs: 5000,
+        isForced,
+      }),
+    ).toBe(waitMs);
+  },
+);

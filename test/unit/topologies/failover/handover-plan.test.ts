@@ -116,7 +116,7 @@ describe('replication', () => {
     expect(planned(planFailover(t)).pauseMethod).toBe(pauseMethod);
   });
 
-  test('Redis 4 cannot', () => {
+  test('a failover on Redis 4 is refused', () => {
     const t = topology('replication', [observed(0, ofVersion(master(), '4.0.14')), observed(1, replica(0))]);
     expect(planFailover(t).kind).toBe('cannot');
   });
@@ -206,7 +206,7 @@ describe('sentinel', () => {
       group(sentinel(), sentinel({ masterPort: 6380 })),
       'The sentinels disagree about the master',
     ],
-  ])('not while %s', (_, t, why) => {
+  ])('a failover is refused while %s', (_, t, why) => {
     const plan = planFailover(t);
     expect(plan.kind === 'cannot' && render(plan.why)).toBe(why);
   });
@@ -231,7 +231,7 @@ describe('cluster', () => {
     NodeAnswer,
   ];
 
-  test('by the cluster’s own command', () => {
+  test('a failover uses CLUSTER FAILOVER, and the server pauses the writes', () => {
     const plan = planned(planFailover(cluster(a, b, c), 't/n1'));
     expect([plan.method, plan.pauseMethod, plan.steps[0]?.commands]).toEqual([
       'clusterFailover',
@@ -240,7 +240,7 @@ describe('cluster', () => {
     ]);
   });
 
-  test('which master must be said', () => {
+  test('a failover is refused unless a node is named', () => {
     expect(planFailover(cluster(a, b, c)).kind).toBe('cannot');
   });
 
@@ -248,7 +248,7 @@ describe('cluster', () => {
     ['the master is gone: FORCE', cluster(gone, b, c), 'force', /FORCE/],
     ['most masters are gone: TAKEOVER', cluster(gone, gone, c), 'takeover', /TAKEOVER/],
     ['most masters but this one are gone: TAKEOVER', cluster(a, gone, gone), 'takeover', /TAKEOVER/],
-  ])('%s, with what it gives up', (_, t, method, words) => {
+  ])('%s is offered, with a warning of what may be lost', (_, t, method, words) => {
     const plan = planFailover(t, 't/n1');
     if (plan.kind !== 'cannot') throw new Error('not the normal way');
     expect(plan.promotions.map((p) => p.method)).toEqual([method]);

@@ -57,7 +57,7 @@ const count = (sent: readonly string[], begin: string) => sent.filter((s) => s.s
 const signal = new AbortController().signal;
 
 describe('writes are held until the replica has everything', () => {
-  test('at once when it has', async () => {
+  test('a replica that has caught up returns at once, and writes stay paused until the release', async () => {
     const { m, r, isHeld } = pair(() => 100);
     const pause = await pauseUntilSynced(m, r, 'pause', 30, signal, silentLog);
     expect([isHeld(), pause.offset]).toEqual([true, 100]);
@@ -65,7 +65,7 @@ describe('writes are held until the replica has everything', () => {
     expect(isHeld()).toBe(false);
   });
 
-  test('tried anew, with writes going on between, and given up', async () => {
+  test('a replica that stays behind is tried five times, with writes resumed in between, and then it fails', async () => {
     const { m, r, isHeld } = pair((held) => (held ? 99 : 100));
     const error = await pauseUntilSynced(m, r, 'pause', 10, signal, silentLog).catch((e: unknown) => e);
     expect(error).toBeInstanceOf(Failure);
@@ -80,7 +80,7 @@ describe('writes are held until the replica has everything', () => {
     ]);
   });
 
-  test('released when it is cancelled meanwhile', async () => {
+  test('canceling during the pause resumes the writes', async () => {
     const abort = new AbortController();
     const { m, r, isHeld } = pair((held) => {
       if (held) abort.abort();
@@ -91,7 +91,7 @@ describe('writes are held until the replica has everything', () => {
     expect(isHeld()).toBe(false);
   });
 
-  test('on a node that is no master any more nothing is done', async () => {
+  test('a node that is no longer the master gives an error, and is unpaused', async () => {
     const { r } = pair(() => 100);
     const former = actor('m', () => 'role:slave\nmaster_replid:x\nmaster_repl_offset:100');
     const error = await pauseUntilSynced(former, r, 'pause', 30, signal, silentLog).catch((e: unknown) => e);
@@ -99,7 +99,7 @@ describe('writes are held until the replica has everything', () => {
     expect(former.sent.at(-1)).toBe('CLIENT UNPAUSE');
   });
 
-  test('a master that refuses them instead is not paused, and its refusal ends with the release', async () => {
+  test('a master that refuses writes instead is not paused, and accepts them again after the release', async () => {
     const { m, r } = pair(() => 100);
     let isRefusing = false;
     const refuse = async (): Promise<AsyncDisposable> => {

@@ -189,7 +189,7 @@ test.each([
   [4, ['backUp r']],
   [5, []],
 ])(
-  'a former master with ten keys that is proven to be outdated, beside a successor with %i',
+  'an outdated former master with ten keys is backed up only if its successor has under half (it has %i)',
   (keys, steps) => {
     const position = [{ replicationId: 'x', offset: 7 }];
     const successor = { ...copy('data'), keys, reaches: position };

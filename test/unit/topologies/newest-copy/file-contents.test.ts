@@ -33,10 +33,13 @@ test.each([
   ['a key', '\xfe\x00\xfb\x01\x00\x00\x01k\x01v', false],
   ['a function', '\xf5\x05#!lua', false],
   ['data of a module', '\xf7\x81', false],
-])('whether a snapshot with %s after its fields is empty', (_, content, isEmpty) => {
-  const fields = `\xfa\x05ctime\xc2\xf5\xfe\x00\xfb\xfa\x07repl-id\x28${HISTORY}`;
-  expect(isEmptySnapshot(Buffer.from(`REDIS0012${fields}${content}\xff12345678`, 'latin1'))).toBe(isEmpty);
-});
+])(
+  'a snapshot with %s after its fields counts as empty only without keys, functions and module data',
+  (_, content, isEmpty) => {
+    const fields = `\xfa\x05ctime\xc2\xf5\xfe\x00\xfb\xfa\x07repl-id\x28${HISTORY}`;
+    expect(isEmptySnapshot(Buffer.from(`REDIS0012${fields}${content}\xff12345678`, 'latin1'))).toBe(isEmpty);
+  },
+);
 
 const commands = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, i) => `*2\r\n$4\r\nINCR\r\n$8\r\ncount:${from + i}\r\n`).join('');
@@ -51,9 +54,12 @@ test.each([
   ],
   ['less', commands(120, 199), false],
   ['only what came later', commands(200, 300), false],
-])('an append-only file that has %s', (_, file, expected) => {
-  expect(hasLastCommands(file, commands(100, 200))).toBe(expected);
-});
+])(
+  'an append-only file that has %s matches only if it contains the last commands of the other',
+  (_, file, expected) => {
+    expect(hasLastCommands(file, commands(100, 200))).toBe(expected);
+  },
+);
 
 test('the end of a file tells nothing if it occurs twice, in either file', () => {
   const end = commands(100, 200);

@@ -39,7 +39,7 @@ test.each([
     { db0: 'keys=100', rdb_last_load_keys_loaded: 80, rdb_last_load_keys_expired: 10 },
     'missing',
   ],
-])('a master with snapshots that is back with %s: %s', (_, after, kind) => {
+])('the data of a master with snapshots that restarts with %s is judged as %s', (_, after, kind) => {
   expect(judgeRestart(info(before), info({ ...fresh, ...after }), true).kind).toBe(kind);
 });
 

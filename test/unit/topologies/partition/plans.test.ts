@@ -55,7 +55,7 @@ describe('what healing a Sentinel topology puts at stake', () => {
       .map(({ node, winner }) => `${node.name}>${winner?.name ?? '?'}`);
   }
 
-  test('a master only if the other side has a replica and a majority', () => {
+  test('the cut-off master is at stake only if the other side has a replica and a majority of sentinels', () => {
     expect(stakes(replica(0), {}, [0])).toEqual(['n0>?']);
     expect(stakes(replica(0), {}, [1, 2, 3])).toEqual(['n0>?']);
     expect(stakes(replica(0), {}, [1, 2])).toEqual([]);
@@ -70,7 +70,7 @@ describe('what healing a Sentinel topology puts at stake', () => {
     expect(plan.stakes.map(({ node }) => node.name)).toEqual(['n0']);
   });
 
-  test('a master if the sentinels name a node that was killed, which is then to be started', () => {
+  test('the master is at stake if the sentinels name a killed node, which the plan then starts', () => {
     const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(MOVED), { intended: 'sentinel' }));
     const killed = observed(1, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
     const whole = topology('sentinel', [observed(0, master(200)), killed, ...sentinels]);

@@ -33,7 +33,7 @@ const group = withSpec(
 );
 
 describe('an addition', () => {
-  test('a shard: a master and its replicas, of a shard of their own', () => {
+  test('of a shard is a master and its replicas, with a new shard number and the next ports', () => {
     const plan = planned(cluster, { kind: 'shard', replicas: 2 }, 3);
     expect(plan.newNodes.map((p) => `${p.name} ${p.role} ${p.shard} ${p.index} ${p.port}`)).toEqual([
       't-7006 master 1 1 7006',
@@ -49,7 +49,7 @@ describe('an addition', () => {
       shard: 0,
     }));
 
-  test('the first sentinels change the shape; more are numbered on', () => {
+  test('of the first sentinels changes the shape, and further sentinels get the next numbers', () => {
     const plan = planned(group, { kind: 'sentinels', count: 3, quorum: 2 }, 3);
     expect(plan.spec).toMatchObject({ shape: 'sentinel', replicas: 2, sentinels: 3, quorum: 2 });
     expect(plan.newNodes.map((p) => p.container)).toEqual(['t-sentinel-1', 't-sentinel-2', 't-sentinel-3']);

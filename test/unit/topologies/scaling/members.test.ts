@@ -31,7 +31,7 @@ const one = (
 const made = [one(1, 'replication'), one(0, 'replication', undefined, 'master')];
 const added = [one(2, 'sentinel', 'a', 'sentinel'), one(3, 'sentinel', 'a', 'sentinel')];
 
-test('what was added is a member when its own mark says so', () => {
+test('an added node becomes a member only once it has its own completion mark', () => {
   const ids = (rows: readonly LabeledNode[]) => rows.map((r) => r.facts.id);
   const before = splitByMembership([...made, ...added], new Set());
   expect([ids(before.members), ids(before.joining)]).toEqual([
@@ -42,7 +42,7 @@ test('what was added is a member when its own mark says so', () => {
   expect([ids(after.members), ids(after.joining)]).toEqual([['c0', 'c1', 'c2', 'c3'], []]);
 });
 
-test('the youngest member says what shape it is; sizes are counted', () => {
+test('the newest member decides the shape, and sizes are counted from the members', () => {
   expect(currentShapeAndSpec(made, true)).toMatchObject({ shape: 'replication', spec: { replicas: 1 } });
   expect(currentShapeAndSpec([...made, ...added], true)).toMatchObject({
     shape: 'sentinel',
@@ -52,7 +52,7 @@ test('the youngest member says what shape it is; sizes are counted', () => {
   expect(currentShapeAndSpec(made, false).spec).toMatchObject({ replicas: 2 });
 });
 
-test('the mark of a topology is looked for on the first that was made with it, also when the very first went', () => {
+test('the completion mark is looked for on the first remaining original node, and on each added node', () => {
   const holders = (rows: readonly LabeledNode[]) => nodesWithCompletionMark(rows).map((r) => r.facts.id);
   expect(holders([...made, ...added])).toEqual(['c0', 'c2', 'c3']);
   expect(holders([one(1, 'replication'), ...added])).toEqual(['c1', 'c2', 'c3']);

@@ -31,13 +31,13 @@ describe('replication', () => {
     observed(2, replica(0, 'up', undefined, 90)),
   ]);
 
-  test('a replica goes by itself', () =>
+  test('a replica is removed alone, without a warning', () =>
     expect(ways(group, 't/n2')).toMatchObject([{ way: 'leave', leavers: [{ name: 'n2' }], remarks: [] }]));
 
   test('a master is handed over to the most up-to-date replica first', () =>
     expect(ways(group, 't/n0')).toMatchObject([{ way: 'failover', successor: { name: 'n1' } }]));
 
-  test('the last replica goes with a warning, the last node not at all', () => {
+  test('removing the last replica gives a warning, and removing the last node is refused', () => {
     const two = {
       ...group,
       nodes: [observed(0, master(1, [[1, 1]])), observed(1, replica(0, 'up', undefined, 1))],
@@ -49,14 +49,14 @@ describe('replication', () => {
     expect(refusal(one, 't/n0')).toContain('no replica can take over');
   });
 
-  test('without a master nobody goes: a replica may be all that is left', () => {
+  test('without a master no node is removed, because a replica may have the only copy', () => {
     const headless = { ...group, nodes: [observed(0, silent), ...group.nodes.slice(1)] };
     expect(refusal(headless, 't/n1')).toBe(
       '0 nodes claim to be master, but there must be exactly one master',
     );
   });
 
-  test('what was not made here, is not complete or still grows is left alone', () => {
+  test('removal is refused in a topology that is discovered, incomplete or still being added to', () => {
     expect(refusal({ ...group, origin: 'discovered' }, 't/n1')).toContain('not created by this extension');
     expect(refusal({ ...group, state: 'incomplete' }, 't/n1')).toContain('incomplete');
     const { answer: _, ...place } = observed(3, master());
@@ -83,7 +83,8 @@ describe('sentinels', () => {
     expect(ways(watched(quorum, count), 't/n2')[0]?.quorum).toBe(after),
   );
 
-  test('the last one stays', () => expect(refusal(watched(1, 1), 't/n2')).toContain('the last sentinel'));
+  test('removing the last sentinel is refused', () =>
+    expect(refusal(watched(1, 1), 't/n2')).toContain('the last sentinel'));
 
   test('every sentinel that stays is told, one after another, and one that cannot be told is named', () => {
     const snapshot = watched(2, 3);
@@ -109,7 +110,7 @@ describe('cluster', () => {
     observed(3, replica(0, 'up', seen('d'), 1)),
   ]);
 
-  test('a master with a replica has three ways, the one that moves nothing first', () => {
+  test('a master with a replica can be removed in three ways, and the one that moves no slots comes first', () => {
     const plans = ways(cluster, 't/n0');
     expect(plans.map((p) => p.way)).toEqual(['failover', 'repoint', 'together']);
     expect(plans[0]?.moves).toEqual([]);
@@ -127,14 +128,14 @@ describe('cluster', () => {
     expect(at('forgets')).toBeLessThan(at('are removed'));
   });
 
-  test('that the ban list lasts 60 s is said', () =>
+  test('the plan mentions the 60 s for which a forgotten node is banned', () =>
     expect(
       ways(cluster, 't/n3')[0]
         ?.remarks.map((r) => render(r))
         .join(),
     ).toContain('For 60 s'));
 
-  test('nobody goes while slots are partly migrated', () => {
+  test('no node is removed while slots are partly migrated', () => {
     const opened = { open: [{ slot: 6000, kind: 'migrating', peerId: 'c' }] };
     const open = { ...seen('b'), ...opened } as ReturnType<typeof view>;
     const moving = observed(1, master(1, [], open), { shard: 1, intended: 'master' });
@@ -143,16 +144,19 @@ describe('cluster', () => {
       expect(refusal({ ...cluster, nodes }, id)).toBe('Slots are being migrated, or were left open');
   });
 
-  test.each(['10.0.0.2', undefined])('a silent node that others say owns slots stays: at %s', (ip) => {
-    const peers =
-      seen('b')?.peers.map((p) => (p.id === 'a' ? { ...p, ip: '10.0.0.2', port: 6379 } : p)) ?? [];
-    const said = { ...seen('b'), peers } as ReturnType<typeof view>;
-    const nodes = [
-      observed(0, silent, { container: { ip } }),
-      observed(1, master(1, [], said), { shard: 1 }),
-    ];
-    expect(refusal({ ...cluster, nodes }, 't/n0')).toContain('owns slots 0–5460');
-  });
+  test.each(['10.0.0.2', undefined])(
+    'a silent node that others list as the owner of slots is not removed (its address: %s)',
+    (ip) => {
+      const peers =
+        seen('b')?.peers.map((p) => (p.id === 'a' ? { ...p, ip: '10.0.0.2', port: 6379 } : p)) ?? [];
+      const said = { ...seen('b'), peers } as ReturnType<typeof view>;
+      const nodes = [
+        observed(0, silent, { container: { ip } }),
+        observed(1, master(1, [], said), { shard: 1 }),
+      ];
+      expect(refusal({ ...cluster, nodes }, 't/n0')).toContain('owns slots 0–5460');
+    },
+  );
 });
 
 describe('a node that has not fully joined may have the only copy', () => {

@@ -30,9 +30,12 @@ test.each([
   ['redis 8.10.2', CLUSTER, CLUSTER],
   ['redis 8.8.0', `${CLUSTER}Cluster-Bus-Port-Protected-Mode "no"\n`, CLUSTER],
   ['valkey 9.2.0', CLUSTER + LINE, CLUSTER],
-])('the configuration for %s: %j', (name, given, wanted) => {
-  expect(withBusSetting(given, server(name))).toBe(wanted);
-});
+])(
+  'the configuration for %s has the bus protection setting only if it needs it: %j',
+  (name, given, wanted) => {
+    expect(withBusSetting(given, server(name))).toBe(wanted);
+  },
+);
 
 test.each(['redis 8.10.2', 'redis 8.12.0'])('a user’s own protection is not turned off for %s', (name) => {
   const conf = `${CLUSTER}cluster-bus-port-protected-mode yes\n`;
@@ -59,7 +62,7 @@ test.each([
   ['apply shop --image=redis:8', "apply shop '--image=redis:8.8'"],
   ['up --set image=redis:8', "up --set 'image=redis:8.8'"],
   ['--verbose run -- npm run up', '--verbose run --image redis:8.8 -- npm run up'],
-])('%s is repeated as %s', (given, wanted) => {
+])('the command %s is suggested again with a tested image, as %s', (given, wanted) => {
   const failure = withUntestedVersionAdvice(exited, 'redis:8', server('redis 8.12.0')) as UntestedVersion;
   expect(withTestedImage(given.split(' '), failure)).toBe(`redis-topology-lab ${wanted}`);
 });

@@ -49,7 +49,7 @@ async function looked(nodes: MigrationNodes) {
   return () => job.readStates();
 }
 
-test('slots that the target took over before its source gave the job up have moved', async () => {
+test('slots that the target took over before the source canceled the job count as moved', async () => {
   const look = await looked(between('canceled', () => 'success'));
   expect(await look()).toEqual([{ state: 'done' }]);
 });
@@ -68,7 +68,7 @@ test('a migration that has ended just before it was to be canceled has moved its
   expect(await job.readStates()).toEqual([{ state: 'done' }]);
 });
 
-test('while the target is still at it, nobody knows; then it is as it says', async () => {
+test('a job that the source canceled counts as running while the target works on it, then as the target reports', async () => {
   let there = 'failover-requested';
   const look = await looked(between('canceled', () => there));
   expect(await look()).toEqual([{ state: 'running' }]);
@@ -76,14 +76,14 @@ test('while the target is still at it, nobody knows; then it is as it says', asy
   expect(await look()).toEqual([{ state: 'done' }]);
 });
 
-test('slots that went over without a word of it have moved', async () => {
+test('slots that the target owns count as moved, even if its job does not report success yet', async () => {
   const states = ['canceled', 'success'];
   // Asked for the job it does not know the end yet, asked for its slots it has them.
   const look = await looked(between('canceled', () => states.shift() ?? 'success'));
   expect(await look()).toEqual([{ state: 'done' }]);
 });
 
-test('a job that ended on both sides, or of which the target knows nothing, is as the source says', async () => {
+test('the source’s state counts if the job also ended on the target, is unknown there, or the target stays silent', async () => {
   for (const there of ['failed', 'canceled', undefined])
     expect(await (await looked(between('canceled', () => there)))()).toEqual([{ state: 'cancelled' }]);
   const mute = between('canceled', () => {

@@ -29,7 +29,7 @@ const opened = (): TopologySnapshot =>
   );
 
 describe('slots are moved only where all is in order', () => {
-  test('it is', () => expect(slotMoveObstacle(cluster())).toBeUndefined());
+  test('a healthy cluster has no obstacle', () => expect(slotMoveObstacle(cluster())).toBeUndefined());
 
   test.each([
     ['a slot is open', opened(), 'Slots {0} are still being migrated. Finish or undo that migration first.'],
@@ -77,7 +77,8 @@ describe('slots are moved only where all is in order', () => {
     });
   });
 
-  test('open slots are told once, whoever tells of them', () => expect(openSlots(opened())).toEqual([7]));
+  test('an open slot is listed once, however many nodes report it', () =>
+    expect(openSlots(opened())).toEqual([7]));
 });
 
 describe('moves that were planned before', () => {
@@ -105,7 +106,7 @@ describe('moves that were planned before', () => {
     ['to itself', move([[0, 1]], 't/n0', 't/n0'), 'The selected node is not a responding master.'],
   ])('%s', (_, moves, why) => expect(movesProblem(cluster(), moves)?.key).toBe(why));
 
-  test('have a form', () => {
+  test('are accepted only as a list of moves with valid slot ranges', () => {
     expect(isSlotMoveList(move([[0, 1]]))).toBe(true);
     for (const bad of [undefined, {}, [1], [{ from: 'a', to: 'b' }], move([[1, 0]]), move([[0, 16384]])])
       expect(isSlotMoveList(bad), JSON.stringify(bad)).toBe(false);

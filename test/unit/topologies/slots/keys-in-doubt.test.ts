@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { KeysInDoubt } from '../../../../src/topologies/slots/keys-in-doubt';
 import type { MigrationNode } from '../../../../src/topologies/slots/migration-node';
 
-test('keys in doubt are taken back once for all who wait, and none that are noted meanwhile are forgotten', async () => {
+test('concurrent callers take keys in doubt back only once, and keys that are noted meanwhile are not forgotten', async () => {
   const taken: string[][] = [];
   const control = {
     run: async () => '',

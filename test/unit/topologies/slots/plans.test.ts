@@ -99,7 +99,7 @@ describe('drain', () => {
     expect(countsAfter(alone, planDrain(alone, { ...wish, includeEmpty: false }))).toEqual([0, 16384]);
   });
 
-  test('of an empty master is nothing; of the only one is refused', () => {
+  test('has nothing to do for an empty master, and is refused for the only master with slots', () => {
     const held = masters([[0, 16383]], []);
     expect(planDrain(held, { kind: 'drain', from: 'm1', includeEmpty: false }).kind).toBe('nothing');
     expect(planDrain(masters([[0, 16383]]), { kind: 'drain', from: 'm0', includeEmpty: true }).kind).toBe(
@@ -108,7 +108,7 @@ describe('drain', () => {
   });
 
   test(
-    'moves all of one master and nothing else; nobody is topped up above the lowest',
+    'moves all slots of one master and no others, and gives them to the masters with the fewest',
     async () => {
       await fc.assert(
         fc.property(anyCluster, fc.boolean(), (held, includeEmpty) => {
@@ -130,16 +130,16 @@ describe('drain', () => {
 });
 
 describe('the slot of a key', () => {
-  test('goes with its tag, from whoever serves it', () => {
+  test('is found by its hash tag, and moved from the master that serves it', () => {
     const plan = planMoveSlot(even, { kind: 'moveSlot', key: '{user1000}.following', to: 'm2' });
     expect(movesIn(plan)).toEqual([{ from: 'm0', to: 'm2', slots: [[3443, 3443]] }]);
   });
 
-  test('stays where it is wanted', () => {
+  test('is not moved if the target already has it', () => {
     expect(planMoveSlot(even, { kind: 'moveSlot', key: 'foo{bar}', to: 'm0' }).kind).toBe('nothing');
   });
 
-  test('that nobody serves cannot go', () => {
+  test('cannot be moved if no master serves it', () => {
     const held = masters([[0, 3000]], [[5461, 16383]]);
     expect(planMoveSlot(held, { kind: 'moveSlot', key: '{user1000}', to: 'm1' }).kind).toBe('cannot');
   });

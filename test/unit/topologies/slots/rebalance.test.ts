@@ -33,7 +33,7 @@ test('a new master stays empty unless included, and then all masters get exactly
   expect(held.map((h) => toSlotRanges(slots.get(h.id) ?? []).length)).toEqual([1, 1, 1, 2]);
 });
 
-test('weights say who shall have more; a weight of 0 drains', () => {
+test('weights set each master’s share of the slots, and a weight of 0 drains it', () => {
   const held = masters([[0, 5460]], [[5461, 10922]], [[10923, 16383]]);
   const weights = { m0: 2, m1: 1, m2: 0 };
   const after = countsAfter(held, planRebalance(held, { ...wish, weights, thresholdPercent: 0 }));

@@ -38,7 +38,9 @@ describe('a migration in words', () => {
     [{ ...progress, remainingMs: undefined }, '1,024 of 4,096 slots, 31,001 keys/s'],
     [{ ...progress, state: 'paused' } as const, '1,024 of 4,096 slots, paused'],
     [{ ...progress, state: 'cancelling' } as const, '1,024 of 4,096 slots, closing open slots'],
-  ])('while it goes on', (how, words) => expect(render(describeMigrationProgress(how))).toBe(words));
+  ])('shows slots, rate and time left while it runs, or that it is paused or closing slots', (how, words) =>
+    expect(render(describeMigrationProgress(how))).toBe(words),
+  );
 
   test.each([
     [
@@ -51,10 +53,12 @@ describe('a migration in words', () => {
       { ...result, outcome: 'cancelled' } as const,
       'Canceled after moving 4,096 slots with 250,013 keys; no slot is left open.',
     ],
-  ])('when it has ended', (how, words) => expect(render(describeMigrationResult(how))).toBe(words));
+  ])('shows slots, keys and duration once it has ended or was canceled', (how, words) =>
+    expect(render(describeMigrationResult(how))).toBe(words),
+  );
 });
 
-test('a page is told how a migration goes and how it ended, each once, and anew when it begins anew', async () => {
+test('a page gets a migration’s progress and result once each, and again after it reloads', async () => {
   const migrations = new MigrationRegistry();
   const { feed, news } = feedOf('migration', { migrations });
   expect(news()).toBeUndefined();
@@ -96,9 +100,9 @@ describe('what travels between page and host is checked', () => {
     { name: 'startMigration', moves },
     { name: 'startMigration', moves, method: 'atomic' },
     { name: 'migration', action: 'undo' },
-  ])('%j is taken', (one) => expect(parsePageCall(one)).toEqual(one));
+  ])('the call %j is accepted', (one) => expect(parsePageCall(one)).toEqual(one));
 
-  test('an unknown method is left out: the best is chosen', () => {
+  test('an unknown method is dropped from the call, so that the best one is chosen', () => {
     expect(parsePageCall({ name: 'startMigration', moves, method: 'magic' })).toEqual({
       name: 'startMigration',
       moves,
@@ -111,9 +115,9 @@ describe('what travels between page and host is checked', () => {
     { name: 'startMigration', moves: [{ from: 1, to: 'b', slots: [] }] },
     { name: 'migration', action: 'explode' },
     { name: 'console', action: 'close' },
-  ])('%j is not', (one) => expect(parsePageCall(one)).toBeUndefined());
+  ])('the call %j is refused', (one) => expect(parsePageCall(one)).toBeUndefined());
 
-  test('forms and progress reach the page, nonsense does not', () => {
+  test('the page accepts messages with forms and progress, and refuses malformed ones', () => {
     expect(parseToPage({ kind: 'open', form: 'drain', node: 'x' })).toBeDefined();
     expect(parseToPage({ kind: 'migration', progress })).toBeDefined();
     expect(parseToPage({ kind: 'migration' })).toBeDefined();

@@ -93,7 +93,7 @@ test.for([
   ['script|load', 'a program has sent SCRIPT LOAD'],
   ['config|set', 'CONFIG SET was used'],
   ['debug', 'DEBUG was used'],
-] as const)('a master that has counted %s since the last run is not', async ([command, why]) => {
+] as const)('a master that has counted %s since the last run is not reused', async ([command, why]) => {
   expect(await refusal('master', 'latency|reset', command)).toContain(why);
 });
 

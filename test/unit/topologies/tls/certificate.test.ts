@@ -28,7 +28,7 @@ const put = (name: string, content: string) => {
   return file;
 };
 
-test('a node’s certificate says what it must, and is from its authority', () => {
+test('a node’s certificate has its names, addresses, key usage and validity, and is signed by its authority', () => {
   const ca = createAuthority(topology, NOW);
   const { certificate, key } = ca.issue(orders);
   const [own, node] = [new X509Certificate(ca.certificate), new X509Certificate(certificate)];
@@ -77,7 +77,7 @@ test('names at their longest fit: a common name has at most 64 characters', () =
   expect(node.subjectAltName).toContain(`DNS:${container}`);
 });
 
-test('clients elsewhere find it under names and addresses that are theirs', () => {
+test('a certificate also has the host names and addresses that clients on other machines use', () => {
   const laptop = { local: false, portHosts: ['docker.example'] };
   const here = { local: true, portHosts: ['127.0.0.1'] };
   expect(findExternalHosts(laptop, { publishOn: '0.0.0.0' })).toEqual(['docker.example']);
@@ -110,7 +110,7 @@ test('values are encoded as X.690 has them', () => {
   expect(derOctetString(Buffer.alloc(256)).subarray(0, 4).toString('hex')).toBe('04820100');
 });
 
-test('whatever is put together has the length that it says', async () => {
+test('the length field of any DER sequence matches its content', async () => {
   await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 6 }), (parts) => {
       const der = derSequence(...parts.map((p) => derOctetString(p)));

@@ -63,7 +63,7 @@ async function withConnection<T>(
   return use(connection).finally(() => connection.close());
 }
 
-test('a server that shows any certificate of its authority is spoken to, with our own where it wants one', async () => {
+test('a server with any certificate of the trusted CA is probed, with our client certificate if it wants one', async () => {
   const heard: string[] = [];
   const port = await theirs(heard);
   const identity = { authority: ca.certificate, clientCertificate: own };
@@ -90,7 +90,7 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
   },
 );
 
-test('a server of another authority is told nothing, no password either', async () => {
+test('a server with a certificate of another CA is sent nothing, not even a password', async () => {
   const heard: string[] = [];
   const port = await theirs(heard, { requestCert: false });
   const identity = { authority: stranger.certificate, clientCertificate: own };
@@ -98,7 +98,7 @@ test('a server of another authority is told nothing, no password either', async 
   expect(heard).toEqual([]);
 });
 
-test('who is not trusted over one way is not tried over the others', async () => {
+test('a server that is not trusted on a direct connection is not tried again through a tunnel', async () => {
   const port = await theirs([]);
   let tunnels = 0;
   const tunnel = async () => {
@@ -111,7 +111,7 @@ test('who is not trusted over one way is not tried over the others', async () =>
   expect(tunnels).toBe(0);
 });
 
-test('a key that is none is no reply of the server, and leaves no stream open', async () => {
+test('an invalid client key gives a TlsTrustError, and the stream is closed', async () => {
   const port = await theirs([]);
   const stream = connect(port, '127.0.0.1');
   const identity = {
@@ -122,11 +122,11 @@ test('a key that is none is no reply of the server, and leaves no stream open', 
   expect(stream.destroyed).toBe(true);
 });
 
-test('a server that speaks TLS hangs up on who does not, and is not taken for something else', async () => {
+test('a plain connection to a TLS server is classified as hung up', async () => {
   expect(await withConnection(await theirs([]), undefined, (c) => probeServer(c, 1000))).toBe('hungUp');
 });
 
-test('whether TLS is spoken is found out by the greeting alone', async () => {
+test('TLS is detected by the handshake alone, without sending a command', async () => {
   const heard: string[] = [];
   expect(await answersTls(target(await theirs(heard)))).toBe(true);
   expect(heard).toEqual([]);
@@ -135,7 +135,7 @@ test('whether TLS is spoken is found out by the greeting alone', async () => {
   expect(await answersTls(target(await listen(hangsUp)))).toBe(false);
 });
 
-test('one that waits for the rest of a greeting is given up on, and greeted once', async () => {
+test('a server that never answers the handshake counts as not using TLS, after a single attempt', async () => {
   let greeted = 0;
   const waits = createServer((socket) => socket.once('data', () => greeted++));
   const port = await listen(waits);

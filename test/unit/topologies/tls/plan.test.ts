@@ -36,7 +36,7 @@ const content = (node: PlannedNode | undefined, name: string) =>
   node?.files.find((f) => f.name === name)?.content;
 
 describe.each(SHAPES)('%s', (shape) => {
-  test('every node has its own certificate and key, and the authority’s certificate; only the first the key', () => {
+  test('every node has its own certificate and key, and the CA certificate; only the first has the CA key', () => {
     for (const node of plan(shape)) {
       expect(content(node, 'tls/ca.crt')).toBe(issuer.certificate);
       expect(content(node, 'tls/node.crt')).toBe(
@@ -58,12 +58,12 @@ describe.each(SHAPES)('%s', (shape) => {
     }
   });
 
-  test('without TLS there is no trace of it', () => {
+  test('without TLS, no node gets a TLS file or setting', () => {
     const all = plan(shape, 0, false).flatMap((n) => n.files);
     expect(all.filter((f) => /tls\//.test(f.name) || /^tls-/m.test(f.content))).toEqual([]);
   });
 
-  test('a label and a file keep it, a label from before says no', () => {
+  test('the TLS option survives a label and a topology file, and an older label means no TLS', () => {
     const spec = { ...defaultSpec(shape, 'orders', 'redis:8.0'), tls: true as const };
     expect(readSpec(JSON.stringify(spec), shape)).toEqual(spec);
     expect(parseSpecFromFile(formatTopologyFile(spec), 'x.redis-topology.json')).toEqual(spec);
@@ -74,7 +74,7 @@ describe.each(SHAPES)('%s', (shape) => {
   });
 });
 
-test('nodes.conf names the TLS port apart where the server does, else as the one port', () => {
+test('nodes.conf has a separate tls-port for versions that know it, and otherwise the TLS port as the only port', () => {
   const [older] = plan('cluster', 0);
   const [newer] = plan('cluster', 2);
   expect(content(older, 'nodes.conf')).toContain(' 172.20.0.2:7000@17000 ');

@@ -25,7 +25,7 @@ const DAY_MS = 86_400_000;
 const NOW = Date.UTC(2036, 0, 1);
 const NODE = { container: 'orders-7000', name: 'orders-7000', address: '10.0.0.2', index: 1 };
 
-test('an authority that is renewed answers for what it issued, and what it issues is good for who knows the old one', () => {
+test('a renewed CA verifies its earlier certificates, and its new ones are valid under the old CA certificate', () => {
   const old = createAuthority({ id: '12345678', name: 'orders' }, NOW - 3640 * DAY_MS);
   const earlier = new X509Certificate(old.issue(NODE).certificate);
   const certificate = renewAuthorityCertificate(old.certificate, old.key, NOW);
@@ -50,7 +50,7 @@ function certified(some: Readonly<Record<string, Partial<CertificateEvidence> & 
   return (t: TopologySnapshot) => changed(t, Object.fromEntries(changes));
 }
 
-test('a certificate is told of from a month before its end, and as an error from then on', () => {
+test('a certificate is reported from a month before it expires, and as an error once it has expired', () => {
   const told = (days: number) =>
     evaluateNow(certified({ n0: { days }, n1: { days: 400 } })(watched()), NOW).map((f) => f.severity);
   expect([31, 29, 0].map(told)).toEqual([[], ['info'], ['error']]);
@@ -61,7 +61,7 @@ test('a certificate is told of from a month before its end, and as an error from
   ]);
 });
 
-test('a certificate for other addresses is told of; that of a stopped node without an address is not', () => {
+test('a certificate for other addresses is a warning, except on a stopped node without an address', () => {
   const moved = certified({ n1: { days: 400, addresses: ['10.9.9.9'] } })(watched());
   expect(evaluateNow(moved, NOW).map((f) => [f.rule, f.severity])).toEqual([
     ['foreign-certificate', 'warning'],
@@ -72,7 +72,7 @@ test('a certificate for other addresses is told of; that of a stopped node witho
   expect(rulesOf(away)).not.toContain('foreign-certificate');
 });
 
-test('an address in a further network is worth a word', () => {
+test('an address in an additional network that the certificate lacks is reported as information', () => {
   const networks = [...container.networks, { name: 'apps', address: '172.20.0.9', isFixed: false }];
   const certificate = { until: NOW + 4000 * DAY_MS, authorityUntil: NOW + 4000 * DAY_MS };
   const joined = changed(watched(), {
@@ -87,7 +87,7 @@ test('an address in a further network is worth a word', () => {
   expect(render(found?.why ?? { key: '', args: [] })).toContain('172.20.0.9');
 });
 
-test('who answers reads its certificate while it runs; sentinels and who does not answer are restarted, nobody is started', () => {
+test('a renewal reloads responding servers, restarts sentinels and silent nodes, and starts no stopped node', () => {
   const ending = certified({ n0: { days: 1, authorityUntil: NOW + DAY_MS }, n1: { days: 1 } })(watched());
   const t = changed(ending, {
     n1: (n) => ({ ...n, answer: { kind: 'unreachable', since: 1, cause: 'x', reason: 'protocol' } }),

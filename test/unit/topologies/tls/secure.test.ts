@@ -41,14 +41,14 @@ function tunnel(): Duplex {
 test.each([
   ['a socket', () => stream(server)],
   ['a tunnel', tunnel],
-])('over %s a server that is the right one is spoken to', async (_, open) => {
+])('over %s, a server with the expected certificate is connected to', async (_, open) => {
   const secured = await startTls(open(), identity, 2000);
   const [said] = await once(secured, 'data');
   expect(String(said)).toBe('+PONG\r\n');
   secured.destroy();
 });
 
-test('another authority’s server, and another node of the same, are refused with the reason', async () => {
+test('a server with a certificate of another CA, or of another node, is refused with the reason', async () => {
   const other = createAuthority({ id: '87654321', name: 'other' }, Date.now()).certificate;
   await expect(startTls(stream(server), { ...identity, authority: other }, 2000)).rejects.toThrow(
     /^TLS: .*certificate/,
@@ -64,7 +64,7 @@ test('a server that says nothing is waited for no longer than asked, and the str
   expect(open.destroyed).toBe(true);
 });
 
-test('what breaks the stream is the reason, in its own words', async () => {
+test('an error of the stream during the handshake is passed on with its own message', async () => {
   const open = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
   const securing = startTls(open, identity, 2000);
   open.destroy(new Error('nc: connection refused'));

@@ -17,7 +17,7 @@ test('the options and the summary say whether servers speak TLS', () => {
   expect(render(summarizeSpec(plain.spec))).not.toContain('TLS');
 });
 
-test('another shape keeps it, and does not invent it', () => {
+test('changing the shape keeps TLS on, and does not turn it on', () => {
   expect(withShape(wanted, 'cluster').spec.tls).toBe(true);
   expect('tls' in withShape(plain, 'cluster').spec).toBe(false);
 });

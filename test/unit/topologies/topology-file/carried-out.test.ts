@@ -103,7 +103,7 @@ const task = (
   ...more,
 });
 
-test('in Restricted Mode a topology file does nothing, and what stands above it leads to the trust', async () => {
+test('in Restricted Mode a topology file does nothing, and its CodeLens opens the workspace trust settings', async () => {
   workspace.isTrusted = false;
   const context = contextOf(engine('local', [{ name: 'orders' }]));
   const refusal = 'Topology files are not used in Restricted Mode';
@@ -199,7 +199,7 @@ test.each([{}, { keepData: true }])(
   },
 );
 
-test('of several engines the one counts that has the topology which was made from the file', async () => {
+test('with several engines, a task uses the one that has the topology which was made from the file', async () => {
   const context = contextOf(
     engine('local', [{ name: 'orders' }]),
     engine('far', [{ name: 'orders', file: hashFileUri(file) }]),

@@ -12,7 +12,7 @@ test.each([
   ['{ "shape": "cluster", "quorum": 2 }', /^"quorum" /],
   ['{ "shape": "sentinel", "quorum": 9 }', /^9 /],
   ['{}', /^\{ .*shape/],
-])('the advice on %j is at the wrong place itself', (content, expected) => {
+])('the problem in %j is underlined at the wrong field or value', (content, expected) => {
   expect(underlined(content)).toEqual([expect.stringMatching(expected)]);
 });
 

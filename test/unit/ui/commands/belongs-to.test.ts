@@ -23,12 +23,12 @@ async function answer(id: string, choice: string) {
   return settings.discovery().together;
 }
 
-test('all that may belong are joined at once, a later answer extends their list, and it can be undone', async () => {
+test('All That May Belong to It groups all candidates, a later answer extends the list, and it can be undone', async () => {
   expect(await answer('a', 'All That May Belong to It')).toEqual([['a', 'b', 'c']]);
   expect(await answer('d', 'b')).toEqual([['a', 'b', 'c', 'd']]);
   expect(await answer('a', 'Group Automatically Again')).toEqual([]);
 });
 
-test('a topology that is complete gets a list of its own', async () => {
+test('the answer Nothing Else stores the topology as a group of its own', async () => {
   expect(await answer('a', 'Nothing Else')).toEqual([['a']]);
 });

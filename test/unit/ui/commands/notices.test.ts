@@ -29,10 +29,13 @@ test.each([
   ['a success in a hidden activity', false, [{ what: ADDED, severity: 'good' }], ['Added to t: t-7006']],
   ['a warning in a visible activity', true, [{ what: ADDED, severity: 'warning' }], ['Added to t: t-7006']],
   ['a result that the activity lacks', true, [], ['Added to t: t-7006']],
-])('the notifications for %s', async (_, isVisible, activity, expected) => {
-  await run(async (context) => notifyResult(context, 't', ADDED), { isVisible, activity });
-  expect(shown()).toEqual(expected);
-});
+])(
+  '%s gives a notification unless the user already sees it as a success in the activity',
+  async (_, isVisible, activity, expected) => {
+    await run(async (context) => notifyResult(context, 't', ADDED), { isVisible, activity });
+    expect(shown()).toEqual(expected);
+  },
+);
 
 test('all that a command tells is one notification, with each button once', async () => {
   const open = { title: 'Open', run: vi.fn() };

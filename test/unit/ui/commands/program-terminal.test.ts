@@ -28,7 +28,7 @@ test('Python’s output is readable where it would use a Chinese code page', asy
   await expect.poll(shown, { timeout: 10_000 }).toContain('主 🚀');
 });
 
-test('so is Java’s, which keeps the user’s options and the encoding of its files', async () => {
+test('Java’s output is readable too, and Java keeps the user’s options and file encoding', async () => {
   vi.stubEnv('JAVA_TOOL_OPTIONS', '-Dfile.encoding=GBK');
   const folder = mkdtempSync(join(tmpdir(), 'java-output-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -3,7 +3,7 @@ import { fixCommand } from '../../../../src/ui/diagnosis/repair';
 import { notices } from '../../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 
-test('that there is nothing to repair is no error', async () => {
+test('having nothing to repair gives a notice, not an error', async () => {
   notices.length = 0;
   await fixCommand(contextWith(), ['t']);
   await fixCommand(contextWith(), ['t', 'two-masters/t']);

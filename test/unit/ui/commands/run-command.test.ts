@@ -14,19 +14,22 @@ beforeEach(() => {
 test.each([
   ['t', 't'],
   [undefined, 'file:///shop.redis-topology.json'],
-])('the buttons of a failure are for what it is about (%s), else for what was chosen', async (about, on) => {
-  const context: Partial<CommandContext> = { log: silentLog, forId: () => context as CommandContext };
-  const args = ['file:///shop.redis-topology.json'];
-  await runCommand(context as CommandContext, 'redisTopologyLab.upFromFile', args, async () => {
-    throw new Failure(text('It exists'), {
-      remedies: ['finishTopology', 'removeTopology'],
-      ...(about !== undefined && { about }),
+])(
+  'the buttons of a failure act on its subject (%s), or else on the command’s argument',
+  async (about, on) => {
+    const context: Partial<CommandContext> = { log: silentLog, forId: () => context as CommandContext };
+    const args = ['file:///shop.redis-topology.json'];
+    await runCommand(context as CommandContext, 'redisTopologyLab.upFromFile', args, async () => {
+      throw new Failure(text('It exists'), {
+        remedies: ['finishTopology', 'removeTopology'],
+        ...(about !== undefined && { about }),
+      });
     });
-  });
-  expect(notices[0]?.buttons).toEqual(['Finish Creating', 'Remove Topology…']);
-  notices[0]?.press('Finish Creating');
-  await vi.waitFor(() => expect(executed).toEqual([['redisTopologyLab.finishTopology', on]]));
-});
+    expect(notices[0]?.buttons).toEqual(['Finish Creating', 'Remove Topology…']);
+    notices[0]?.press('Finish Creating');
+    await vi.waitFor(() => expect(executed).toEqual([['redisTopologyLab.finishTopology', on]]));
+  },
+);
 
 test('other ports are offered only by a command that can continue with them', async () => {
   const context: Partial<CommandContext> = { log: silentLog, forId: () => context as CommandContext };

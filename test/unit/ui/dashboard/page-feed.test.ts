@@ -65,7 +65,7 @@ test('nothing changed: nothing to send, even when the revision moved on', () => 
   expect(diffPageSnapshots(topology([a, b]), topology([a, b], 9))).toBeUndefined();
 });
 
-test('only nodes that are other objects are sent; the order names all', () => {
+test('only changed nodes are sent, and the order lists all nodes', () => {
   const later = { ...b, answer: { kind: 'notRunning', since: 5 } as const };
   expect(diffPageSnapshots(topology([a, b]), topology([a, later], 2))).toEqual({
     revision: 2,
@@ -89,7 +89,7 @@ test('a node that went, came or moved changes the order', () => {
   });
 });
 
-test('the frame alone may change', () => {
+test('a change of the topology’s state alone is sent without nodes', () => {
   const making = { ...topology([a]), state: 'creating' as const };
   expect(diffPageSnapshots(making, topology([a]))).toMatchObject({ state: 'complete', nodes: [] });
 });
@@ -111,7 +111,7 @@ test('a page is hydrated first, then updated, and hydrated again when it begins 
   expect(feed.nextMessages(seen([a, b])).map((m) => m.kind)).toEqual(['hydrate']);
 });
 
-test('gone is said once, only when the list is known; a topology that returns is hydrated', () => {
+test('a removed topology is reported once, only when the list is known; one that returns is hydrated', () => {
   const feed = new PageFeed(() => ({}), NO_RECORDS);
   expect(feed.nextMessages(seen(undefined, ready, false))).toEqual([]);
   expect(feed.nextMessages(seen(undefined)).map((m) => m.kind)).toEqual(['gone']);

@@ -138,7 +138,7 @@ test('a hidden panel asks for nothing and is sent nothing; shown again it is hyd
   expect(monitor.setViewing).toHaveBeenLastCalledWith('panel:t1', undefined);
 });
 
-test('every call is answered: done, failed with remedies that the page can run, given up, or broken', async () => {
+test('every call gets a reply: on success, on a failure with remedies, on cancellation, and on a bug', async () => {
   const call = { name: 'topology', action: 'verify' } as const;
   const showLog = vi.fn(async () => {});
   const outcomes = [

@@ -96,9 +96,9 @@ async function lifeOn(find: () => Promise<EngineEndpoint>): Promise<void> {
   }
 }
 
-test('an engine on a socket of its own', () => lifeOn(() => endpoint(second.host)));
+test('topologies work on an engine with its own socket', () => lifeOn(() => endpoint(second.host)));
 
-test('an engine behind mutual TLS, by a context and by the environment', async () => {
+test('an engine behind mutual TLS is reached by a context or by variables, but not without certificates', async () => {
   await docker('context', 'create', 'guarded', '--docker', second.guarded);
   await lifeOn(() => endpoint('guarded'));
 
@@ -123,7 +123,7 @@ test('an engine behind mutual TLS, by a context and by the environment', async (
   stranger.monitor.dispose();
 });
 
-test('an engine behind ssh, by an alias of the user’s own configuration', async () => {
+test('an engine is reached over ssh by an alias from the user’s configuration, and an unknown host is named', async () => {
   await docker('context', 'create', 'far', '--docker', `host=ssh://${SSH_ALIAS}${second.socket}`);
   await lifeOn(() => endpoint('far'));
 
@@ -134,7 +134,7 @@ test('an engine behind ssh, by an alias of the user’s own configuration', asyn
   nobody.monitor.dispose();
 });
 
-test('Podman’s service', async () => {
+test('topologies work on Podman’s API service', async () => {
   const podman = await Podman.make();
   onTestFinished(() => podman.dispose());
   expect(await podman.version()).toMatch(/^5\./);
@@ -142,7 +142,7 @@ test('Podman’s service', async () => {
   await lifeOn(() => endpoint(podman.host));
 });
 
-test('the context that the docker command uses is the one that is meant', async () => {
+test('the default engine is that of the docker command’s current context', async () => {
   await docker('context', 'create', 'beside', '--docker', `host=${second.host}`);
   expect((await endpoint('', { DOCKER_CONTEXT: 'beside' })).host).toBe(second.host);
   await docker('context', 'use', 'beside');

@@ -105,7 +105,9 @@ describe.each([
     expect(await lab('down', 'pair')).toMatchObject({ code: 0 });
   });
 
-  test('a name may be the beginning of the id of a worker’s own network', { timeout: 120_000 }, async () => {
+  test('a topology works although its name is a prefix of the id of a worker’s bridge network', {
+    timeout: 120_000,
+  }, async () => {
     const name = (
       await requireExisting(swarm.machines[1]).docker('network', 'inspect', '-f', '{{.Id}}', 'bridge')
     ).slice(0, 3);

@@ -304,13 +304,13 @@ async function withCompose(setup: Setup): Promise<void> {
 const rowOf = (setup: Setup): [string, Setup] => [setup.title, setup];
 
 testRows(SETUPS.map((setup) => (setup.isQuick ? rowOf(setup) : forRelease(rowOf(setup)))))(
-  'docker run: %s',
+  'docker run: after a repair’s advice is followed, recreated containers are healthy: %s',
   (_, setup) => withDockerRun(setup),
   TIMEOUT_MS,
 );
 
 testRows(SETUPS.filter(({ alsoCompose }) => alsoCompose).map((setup) => forRelease(rowOf(setup))))(
-  'Compose: %s',
+  'Compose: after a repair’s advice is followed, recreated containers are healthy: %s',
   (_, setup) => withCompose(setup),
   TIMEOUT_MS,
 );

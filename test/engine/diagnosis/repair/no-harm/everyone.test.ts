@@ -47,7 +47,7 @@ test('a failover names a sentinel that is out of sight, and goes ahead once that
   expect(await project.failOver('a')).toMatch(/-b is now master/);
 });
 
-test('a sentinel that a majority tells, and replicas that are locked or stopped, prevent no failover', {
+test('a failover succeeds despite a hidden minority sentinel and replicas that are locked or stopped', {
   tags: ['release'],
 }, async () => {
   const project = await UserProject.create();

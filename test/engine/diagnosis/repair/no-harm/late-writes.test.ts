@@ -42,7 +42,7 @@ async function writingTo(
 const keysInBackups = async (project: UserProject): Promise<number[]> =>
   (await project.backups()).map(totalKeys);
 
-test('a master that the sentinels have replaced', async () => {
+test('the backup of a master that the sentinels have replaced has every write that it accepted during the repair', async () => {
   const project = await UserProject.create();
   await project.pair();
   await project.look('b');
@@ -59,7 +59,7 @@ test('a master that the sentinels have replaced', async () => {
   expect(await keysInBackups(project)).toEqual([written + 1]);
 });
 
-test('a replica that accepts writes, and is reconnected', async () => {
+test('a writable replica that is reconnected loses none of the writes that it accepts during the repair', async () => {
   const project = await UserProject.create();
   await project.service('a', `${SERVER} --requirepass pw`);
   await project.service('b', `${SERVER} --replicaof a 6379 --replica-read-only no`);
@@ -70,7 +70,7 @@ test('a replica that accepts writes, and is reconnected', async () => {
   expect(saved + Number(await project.cli('b', 'DBSIZE')) - 1).toBe(written);
 });
 
-test('a cluster master that is emptied, because another one has its slots too', async () => {
+test('the backup of a cluster master that is emptied for duplicate slots has every write made during the repair', async () => {
   const project = await UserProject.create();
   for (const [name, key] of Object.entries({ n1: '{b}', n2: 'c', n3: 'a', n4: '{b}' })) {
     const options = '--cluster-enabled yes --cluster-require-full-coverage no';

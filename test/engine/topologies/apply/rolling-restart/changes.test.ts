@@ -133,7 +133,7 @@ test(
     }),
 );
 
-test('a way back that it reports can be taken', { tags: ['release'], ...LONG }, () =>
+test('a downgrade that the check reports as possible succeeds', { tags: ['release'], ...LONG }, () =>
   withTopology(fixture, 'replication', { image: 'valkey/valkey:9.1', replicas: 0 }, (topology) =>
     keepingData(fixture, topology, async () => {
       for (const image of ['valkey/valkey:9', 'valkey/valkey:9.1']) {

@@ -63,7 +63,7 @@ const add = async (id: string, request: Parameters<typeof prepareAddition>[2]) =
   );
 
 onServers('valkey/valkey:9.1', (image) => {
-  test('replication: everyone may do their work and no more, also after a handover and with a replica more', {
+  test('replication: each ACL user has only the rights that it needs, also after a failover and on a new replica', {
     tags: ['core'],
   }, async () => {
     const spec = await fixture.spec('replication', image, { auth: 'users', appRights: 'readOnly' });
@@ -105,7 +105,7 @@ onServers('valkey/valkey:9.1', (image) => {
     await removeTopology(fixture.monitor, id, work());
   });
 
-  test('sentinel: programs ask sentinels by name; a killed master is replaced and its sentinels and replicas come in', async () => {
+  test('sentinel: the app user can query but not control sentinels, and all nodes log in to the next master', async () => {
     const spec = await fixture.spec('sentinel', image, { auth: 'users', ...quickFailover(2000) });
     const { id, nodes } = await fixture.create(spec);
     const app = await login(id, 'app');
@@ -145,7 +145,7 @@ onServers('valkey/valkey:9.1', (image) => {
     await removeTopology(fixture.monitor, id, work());
   });
 
-  test('cluster: slots move both ways that there are, masters are handed over, a replica is added, all restart', {
+  test('cluster: with ACL users, both methods of moving slots, failovers, a new replica and a restart work', {
     tags: ['release'],
   }, async () => {
     const { id } = await fixture.create(await fixture.spec('cluster', image, { auth: 'users' }));
@@ -189,7 +189,7 @@ onServers('valkey/valkey:9.1', (image) => {
 });
 
 testRows<[string]>([forRelease(['redis:7.0']), forRelease(['valkey/valkey:9.1'])])(
-  '%s: a replication group gets sentinels, another window reads the passwords back, redis-cli comes in as admin',
+  '%s: with ACL users, sentinels can be added, another window reads the passwords, and redis-cli is admin',
   async (image) => {
     const { id } = await fixture.create(await fixture.spec('replication', image, { auth: 'users' }));
     await add(id, { kind: 'sentinels', count: 3, quorum: 2 });

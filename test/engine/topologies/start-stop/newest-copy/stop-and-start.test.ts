@@ -185,7 +185,7 @@ testRows<[string, typeof restartNodes]>([['stop', stopNodes], forRelease(['resta
   },
 );
 
-test('the notes of a stop go with their topology', async () => {
+test('the records of stopped nodes are removed with their topology', async () => {
   const t = await create('replication', IMAGE, { replicas: 1 });
   const ids = t.nodes.map(({ id }) => id);
   const noted = async () =>

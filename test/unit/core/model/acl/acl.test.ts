@@ -30,22 +30,25 @@ const lineOf = (lines: readonly string[], user: string) =>
   lines.find((line) => line.startsWith(`user ${user} `)) ?? '';
 
 describe('the lines that make users', () => {
-  test.each<Shape>(['replication', 'sentinel', 'cluster'])('%s: nobody comes in without a name', (shape) => {
-    for (const lines of [
-      dataAuthLines(spec(shape), { users }, redis8),
-      sentinelAuthLines(spec(shape), { users }, redis8),
-    ])
-      expect(lineOf(lines, 'default')).toMatch(/^user default off resetpass (?!.*(\bon\b|nopass|[>#]))/);
-  });
+  test.each<Shape>(['replication', 'sentinel', 'cluster'])(
+    '%s: the default user is off and has no password',
+    (shape) => {
+      for (const lines of [
+        dataAuthLines(spec(shape), { users }, redis8),
+        sentinelAuthLines(spec(shape), { users }, redis8),
+      ])
+        expect(lineOf(lines, 'default')).toMatch(/^user default off resetpass (?!.*(\bon\b|nopass|[>#]))/);
+    },
+  );
 
-  test('each has its own password, and logs in to a master as replication', () => {
+  test('each user has its own password, and replicas log in to their master as the user replication', () => {
     const lines = dataAuthLines(spec('sentinel'), { users }, redis8);
     for (const [user, word] of Object.entries(users)) expect(lineOf(lines, user)).toContain(` on >${word} `);
     expect(lines).toEqual(expect.arrayContaining(['masteruser replication', 'masterauth ReplWord']));
     expect(lines.join(' ')).not.toContain('requirepass');
   });
 
-  test('sentinels know nobody who replicates, and log in to each other', () => {
+  test('sentinels have no replication user, and log in to each other as the user sentinel', () => {
     const lines = sentinelAuthLines(spec('sentinel'), { users }, redis8);
     expect(lineOf(lines, 'replication')).toBe('');
     expect(lines).toEqual(
@@ -53,7 +56,7 @@ describe('the lines that make users', () => {
     );
   });
 
-  test('a cluster has no sentinels', () =>
+  test('a cluster gets no sentinel user', () =>
     expect(lineOf(dataAuthLines(spec('cluster'), { users }, redis8), 'sentinel')).toBe(''));
 
   test.each([
@@ -71,7 +74,7 @@ describe('the lines that make users', () => {
     );
   });
 
-  test('rights go from everything to reading', () => {
+  test('the app user gets full, read-write or read-only rights, and read-write by default', () => {
     const app = (appRights?: Spec['appRights']) =>
       lineOf(dataAuthLines(spec('replication', appRights && { appRights }), { users }, redis8), 'app');
     expect(app('full')).toBe('user app on >AppWord ~* &* +@all');
@@ -81,7 +84,7 @@ describe('the lines that make users', () => {
   });
 });
 
-test('users stand in their file on every node, sentinels too, and a password without users in none', () => {
+test('every node, sentinels too, gets the users file, and none does if there is only a password', () => {
   const plan = (secrets: object, changes: Partial<Spec>) =>
     planTopology({
       id: 'abcdef0123456789',
@@ -95,13 +98,13 @@ test('users stand in their file on every node, sentinels too, and a password wit
   expect(new Set(plan({ password: 'x' }, { auth: 'password' }))).toEqual(new Set([undefined]));
 });
 
-test('the file is read as it was written; one that lacks a user is none', () => {
+test('the users file is read back as written, and rejected if a user or password is missing', () => {
   expect(parseUsersFile(formatUsersFile(users))).toEqual(users);
   expect(parseUsersFile(formatUsersFile(users).replace(/^sentinel .*\n/m, ''))).toBeUndefined();
   expect(parseUsersFile(formatUsersFile(users).replace('AppWord', ''))).toBeUndefined();
 });
 
-test('who comes in as whom', () => {
+test('the admin login and the AUTH arguments of MIGRATE depend on whether there are users or only a password', () => {
   expect(adminLogin({ users }, 'sentinel')).toEqual({ user: 'admin', password: 'AdminWord' });
   expect(adminLogin({ password: 'x' }, 'master')).toEqual({ password: 'x' });
   expect(adminLogin({ password: 'x' }, 'sentinel')).toEqual({

@@ -28,7 +28,7 @@ test.each<[string, readonly string[], ServerAuthRules]>([
     { unnamed: 'closed', users: ['app', 'guest'] },
   ],
   ['a default user without a password', ['user default on ~* +@all'], { unnamed: 'closed', users: [] }],
-])('ACL LIST: %s', (_, lines, access) => {
+])('ACL LIST shows who can log in, with and without a user name: %s', (_, lines, access) => {
   expect(parseServerAccess(lines)).toEqual(access);
   expect(describeAuthRules(parseServerAccess(lines))).not.toContain('5e88489');
 });
@@ -48,6 +48,6 @@ test.each<[ServerAuthRules, { user: string | undefined } | undefined, LoginProbl
   [byName, nameless, 'noName'],
   [byName, app, undefined],
   [byName, other, 'unknownName'],
-])('%j, for %j: %s', (access, login, fault) => {
+])('a server with the rules %j and the login %j gives the problem %s', (access, login, fault) => {
   expect(findLoginProblem(access, login)).toBe(fault);
 });

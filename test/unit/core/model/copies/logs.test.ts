@@ -80,7 +80,7 @@ test.each([
     ],
     [],
   ],
-])('whether a replica that %s has no writes of its own', (_, then, endsAt) => {
+])('the log shows whether a replica that %s has no writes of its own', (_, then, endsAt) => {
   expect(read(...start('S'), ...COPIES, ...then)?.endsAt).toEqual(endsAt);
 });
 
@@ -127,16 +127,19 @@ test.each([
   ['was in sync', [], 2, ['b:6379', 'c:6379']],
   ['had left', ['M * Connection with replica c:6379 lost.'], 1, ['b:6379']],
   ['was lagging', ['M * Lagging replica c:6379 reported offset 9 behind master'], 1, ['b:6379']],
-])('the replicas that had all at a master’s exit, if the second %s', (_, lines, count, replicas) => {
-  const history = read(
-    ...LEADS,
-    'M * Synchronization with replica b:6379 succeeded',
-    'M * Partial resynchronization request from c:6379 accepted. Sending 0 bytes',
-    ...lines,
-    `M * ${count} of 2 replicas are in sync when shutting down.`,
-  );
-  expect(history?.syncedShutdown).toMatchObject({ stream: 'x', replicas });
-});
+])(
+  'the log shows which replicas were in sync at a master’s shutdown, if the second %s',
+  (_, lines, count, replicas) => {
+    const history = read(
+      ...LEADS,
+      'M * Synchronization with replica b:6379 succeeded',
+      'M * Partial resynchronization request from c:6379 accepted. Sending 0 bytes',
+      ...lines,
+      `M * ${count} of 2 replicas are in sync when shutting down.`,
+    );
+    expect(history?.syncedShutdown).toMatchObject({ stream: 'x', replicas });
+  },
+);
 
 test('a log with only warnings tells nothing', () => {
   expect(read('M # Server initialized', 'M # Redis is now ready to exit, bye bye...')).toBeUndefined();

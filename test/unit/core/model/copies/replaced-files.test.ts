@@ -12,7 +12,7 @@ test.each([
   ['one of another stream', at('w', 900), false, false],
   ['not the one that we noted', at('x', 500), true, false],
 ])(
-  'whether a master has all of its stream, as its log says, if its snapshot is %s',
+  'a master whose snapshot is %s counts as having all writes only if that is its last snapshot, unreplaced',
   (_, position, areFilesReplaced, hasAll) => {
     const master = stoppedCopy(
       { kind: 'whole', at: 2000, wasMaster: true, wasEmptied: false, areFilesReplaced },

@@ -44,9 +44,12 @@ test.each([
   ['has grown', file(250, 3), [POSITION], []],
   ['was cut', file(150, 3), [], []],
   ['was rewritten, or replaced by a synchronization', file(250, 3, 3), [], []],
-])('what a note proves of a file that %s', (_, parts, reaches, endsAt) => {
-  expect(boundsByRecord(noted(), parts)).toMatchObject({ reaches, endsAt });
-});
+])(
+  'for a file that %s, a note proves the position only if the file is unchanged or was appended to',
+  (_, parts, reaches, endsAt) => {
+    expect(boundsByRecord(noted(), parts)).toMatchObject({ reaches, endsAt });
+  },
+);
 
 test.each([
   ['has more than the server had reported', { parts: file(210) }, {}, [POSITION]],
@@ -80,11 +83,14 @@ test.each([
   ['has a new container with the same files', 'never', file(200), true, true],
   ['has a new container, and files that have grown', 'never', file(250, 3), true, false],
   ['has a new container, whose files cannot be read', 'never', undefined, true, false],
-])('whether a note is about a node that %s', (_, startedAt, files, isNew, isAbout) => {
-  expect(isSameStop(stopFingerprintOf({ ...noted(), startedAt: 'then' }), { startedAt, files }, isNew)).toBe(
-    isAbout,
-  );
-});
+])(
+  'a note applies to a node that %s only if it has not run since and has the same files',
+  (_, startedAt, files, isNew, isAbout) => {
+    expect(
+      isSameStop(stopFingerprintOf({ ...noted(), startedAt: 'then' }), { startedAt, files }, isNew),
+    ).toBe(isAbout);
+  },
+);
 
 test('what a file has gained since the last reply proves no further offset, as a script may have written only to the file', () => {
   const note = noted({ isKilled: true, parts: file(221) }, { repl_backlog_active: '1' });

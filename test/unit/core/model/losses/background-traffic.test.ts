@@ -39,7 +39,7 @@ test.each([
     'cmdstat_publish:calls=900,usec=1',
     'possible',
   ],
-])('under Sentinel, %s', (_, bytes, info, verdict) => {
+])('under Sentinel, a discarded range with %s is judged for client writes', (_, bytes, info, verdict) => {
   expect(writesInRange(topology('sentinel', [...dataNodes, ...sentinels]), facts(bytes, info))).toBe(verdict);
 });
 
@@ -47,7 +47,7 @@ test.each([
   ['two pings', 2 * PING, 'none'],
   ['one write', 31, 'certain'],
   ['writes that add up to more pings than there was time for', 200 * 2 * PING, 'certain'],
-])('without sentinels, %s', (_, bytes, verdict) => {
+])('without sentinels, a discarded range with %s is judged for client writes', (_, bytes, verdict) => {
   expect(writesInRange(topology('replication', dataNodes), facts(bytes))).toBe(verdict);
 });
 

@@ -74,7 +74,7 @@ test.each([
   );
 });
 
-test.each(HOSTILE)('a shell takes %j for a name', (name) => {
+test.each(HOSTILE)('shell code passes the name %j on unchanged, as one argument', (name) => {
   const cli = 'redis-cli() { for word; do printf "%s\\0" "$word"; done >&2; echo there 1; }';
   for (const shape of SHAPES)
     for (const [, code] of codeOf('shellscript')) {

@@ -46,7 +46,7 @@ case "$1 $*" in exec*" sh -c "*) shift $(($# - 1)); sh -c "$1" ;; esac
 printf 'PONG\\nmaster_link_status:up\\nOK 1 usable\\n'
 `;
 
-test.each(HOSTILE)('the script of commands takes %j for a name', (name) => {
+test.each(HOSTILE)('the exported script passes the name %j on unchanged', (name) => {
   const programs = join(folder, 'programs');
   const work = join(folder, 'work');
   for (const path of [programs, work]) mkdirSync(path);
@@ -84,7 +84,7 @@ test.each(HOSTILE)('the script of commands takes %j for a name', (name) => {
   expect(readFileSync(configuration, 'utf8').split('\n')).toContain(EXTRA);
 });
 
-test.each(HOSTILE)('Compose and the servers take %j for a name', (name) => {
+test.each(HOSTILE)('exported Compose and configuration files keep the name %j unchanged', (name) => {
   const files = composeFiles(blueprint(name), undefined, () => 'f'.repeat(40), undefined);
   for (const { path } of files) expect(path).toMatch(/^(?!.*\.\.)[\w-][\w./-]*$/);
   const content = (end: string) => files.find(({ path }) => path.endsWith(end))?.content ?? '';
@@ -103,7 +103,7 @@ test.each(HOSTILE)('Compose and the servers take %j for a name', (name) => {
   expect(secret.at(-1)).toEqual(['sentinel', 'auth-pass', name, '@PASSWORD@']);
 });
 
-test('a container’s name that YAML takes for a number is one all the same', () => {
+test('a container name that looks like a number stays a string in the YAML', () => {
   const nodes = [observed(0, master(), { container: { name: '0x10' } })];
   const made = blueprintOf(topology('replication', nodes), { server, password: false });
   const [compose] = composeFiles(made, undefined, () => '', undefined);

@@ -59,7 +59,7 @@ test('a failover resets the offset: no rate then, and none that is negative', ()
   });
 });
 
-test('what is not known is a gap: no reply, or nobody looked', () => {
+test('a missing reply or a pause in polling is a gap in the history', () => {
   const { history, say } = setUp();
   say(0, master(1000), 1000);
   say(0, { kind: 'unreachable', since: 2000, cause: 'x', reason: 'timeout' }, 2000);
@@ -90,7 +90,7 @@ test('a page is sent each point once; it is forgotten with its topology', () => 
   expect(history.read('t')).toEqual({});
 });
 
-test('that a replication id is another than before is remembered, over any silence; that it is the same is not', () => {
+test('a change of the replication id is recorded, even across an outage; an unchanged id is not', () => {
   const { history, say } = setUp();
   const began = () => history.read('t')['t/n0']?.historyBegan;
   say(0, withId(master(100), 'a'), 1000);

@@ -12,7 +12,7 @@ test('keeps the newest points, in order', () => {
   expect([...ring].every((p, i, all) => i === 0 || p.at > (all[i - 1]?.at ?? 0))).toBe(true);
 });
 
-test('passes over what is not newer, so that repeating does no harm', () => {
+test('a point that is not newer than the last is ignored', () => {
   const ring = new RingBuffer();
   ring.push(5, 1);
   ring.push(5, 2);
@@ -20,7 +20,7 @@ test('passes over what is not newer, so that repeating does no harm', () => {
   expect([...ring]).toEqual([{ at: 5, value: 1 }]);
 });
 
-test('travels as JSON, gaps as null, whole or what is newer', () => {
+test('points survive JSON with gaps as null, all of them or only those after a given time', () => {
   const ring = new RingBuffer();
   for (const [at, value] of [
     [1, 10],

@@ -18,11 +18,11 @@ const withFacts = (answer: NodeAnswer, change: Partial<ReplicaFacts>): NodeAnswe
 
 describe('the rate of a master', () => {
   const mark = (replicationId: string, offset: number, at: number) => ({ replicationId, offset, at });
-  test('bytes per second between two looks', () => {
+  test('is the growth of the offset per second between two polls', () => {
     expect(offsetRate(mark('a', 1000, 0), mark('a', 3000, 500))).toBe(4000);
     expect(offsetRate(mark('a', 1000, 0), mark('a', 1000, 500))).toBe(0);
   });
-  test('none at first, none over another history, never negative', () => {
+  test('is unknown at the first poll, after a new replication id, and if the offset fell', () => {
     expect(offsetRate(undefined, mark('a', 3000, 500))).toBeNaN();
     expect(offsetRate(mark('a', 9000, 0), mark('b', 10_000, 1000))).toBeNaN();
     expect(offsetRate(mark('a', 9000, 0), mark('b', 10, 1000))).toBeNaN();
@@ -32,7 +32,7 @@ describe('the rate of a master', () => {
 });
 
 describe('how far a replica is behind', () => {
-  test('as its master sees it while linked', () => {
+  test('is taken from the master’s report while the link is up', () => {
     const nodes = [observed(0, master(1000, [[1, 900]])), observed(1, replica(0))];
     const t = topology('replication', nodes);
     expect(behindBytes(nodes[1] as never, t)).toBe(100);
@@ -45,7 +45,7 @@ describe('how far a replica is behind', () => {
       historyBegan: Number.NaN,
     });
   });
-  test('by its own offset while the link is down, if both are of one history', () => {
+  test('is taken from its own offset while the link is down, if both have the same replication id', () => {
     const down = observed(1, replica(0, 'down', undefined, 100));
     const other = observed(1, withFacts(replica(0, 'down'), { replicationId: 'y' }));
     const m = observed(0, master(1000));
@@ -53,7 +53,7 @@ describe('how far a replica is behind', () => {
     expect(secondsSinceContact(down, topology('replication', [m, down]))).toBe(12);
     expect(behindBytes(other, topology('replication', [m, other]))).toBeNaN();
   });
-  test('unknown when the master does not answer, or the link never was', () => {
+  test('is unknown if the master does not respond, or the link was never up', () => {
     const r = observed(1, withFacts(replica(0, 'down'), { linkDownSeconds: -1 }));
     const t = topology('replication', [observed(0, { kind: 'notRunning', since: 1 }), r]);
     expect(behindBytes(r, t)).toBeNaN();
@@ -63,7 +63,7 @@ describe('how far a replica is behind', () => {
 
 describe('the backlog', () => {
   const m = facts<MasterFacts>(master(10_000), { backlogSize: 1000, backlogHeld: 800 });
-  test('reaches as long as the present rate needs to fill it', () => {
+  test('covers as many seconds as the current rate needs to fill it', () => {
     expect(backlogCoverageSeconds(m, 100)).toBe(10);
     expect(backlogCoverageSeconds(m, 100, 400)).toBe(6);
     expect(backlogCoverageSeconds(m, 100, 4000)).toBe(0);
@@ -71,7 +71,7 @@ describe('the backlog', () => {
     expect(backlogCoverageSeconds(m, Number.NaN)).toBeUndefined();
     expect(backlogCoverageSeconds({ ...m, backlogSize: 0 }, 100)).toBeUndefined();
   });
-  test('holds the next byte of a replica that may resume', () => {
+  test('allows a partial resynchronization only if it holds the replica’s next byte', () => {
     const r = (offset: number, replicationId = 'x') =>
       facts<ReplicaFacts>(replica(0, 'down'), { offset, replicationId });
     expect(predictResync(r(9500), m)).toBe('partial');

@@ -68,7 +68,7 @@ test('a lone cluster node with some slots gets no others until the user says tha
   expect(answerTo(COVER, topologiesOf([{ ...node, explicitGroupKey: 'n1' }]).n1)).toBe('allowed');
 });
 
-test('a lone cluster node with all slots, or with none and no neighbor, is no question', () => {
+test('a lone cluster node with all slots, or with none and no neighbor, raises no doubt about its grouping', () => {
   for (const slots of [[], [[0, 16_383]]] satisfies SlotRange[][])
     expect(topologiesOf([loneNode(1, slots)]).n1).not.toHaveProperty('doubt');
 });
@@ -93,13 +93,16 @@ test.each([
   ['redis-master', 'redis-slave', undefined],
   ['a', 'b', undefined],
   ['cache', 'queue', true],
-])('the empty masters %s and %s of one project are a question, unlikely: %s', (one, other, isUnlikely) => {
-  const topologies = topologiesOf([
-    inProject(one, '10.0.0.1', master('x')),
-    inProject(other, '10.0.0.2', master('y')),
-  ]);
-  expect(topologies[one]?.doubt).toEqual({ about: 'replica', containers: [other], isUnlikely });
-});
+])(
+  'the user is asked whether the empty masters %s and %s of one project belong together (unlikely: %s)',
+  (one, other, isUnlikely) => {
+    const topologies = topologiesOf([
+      inProject(one, '10.0.0.1', master('x')),
+      inProject(other, '10.0.0.2', master('y')),
+    ]);
+    expect(topologies[one]?.doubt).toEqual({ about: 'replica', containers: [other], isUnlikely });
+  },
+);
 
 test.each([
   ['redis', true],

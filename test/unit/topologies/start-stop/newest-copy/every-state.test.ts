@@ -17,7 +17,7 @@ test(
     ),
 );
 
-test('nor within three steps on three nodes, of which one or none saves', () =>
+test('within three steps on three nodes, of which at most one saves, no command loses a write or is refused in vain', () =>
   checkEveryState(
     SETUPS.filter((setup) =>
       /(ours replication|hand-made sentinel) none\+(aof|none)\+none$/.test(describeSetup(setup)),

@@ -14,7 +14,7 @@ test('within six steps on two nodes, no command loses a write in any replication
   ),
 );
 
-test('nor within four steps on three nodes', options, () =>
+test('within four steps on three nodes, no command loses a write in any replication setup', options, () =>
   checkEveryState(
     setups.filter(({ persistence }) => persistence.length === 3),
     4,

@@ -8,7 +8,7 @@ import { master } from '../../../../fixtures/offline/observed';
 
 const two = changed(replication(), { n2: answering(master()) });
 
-test('a page is told of findings when they are others than it has, and of their end', () => {
+test('a page is sent findings only when they change, after a reload, and when they are gone', () => {
   let now: readonly Finding[] = [];
   const { feed, news } = feedOf('findings', { findings: { ...NO_RECORDS.findings, findingsOf: () => now } });
   expect(news()?.findings).toBeUndefined();
@@ -22,7 +22,7 @@ test('a page is told of findings when they are others than it has, and of their 
   expect(news()?.findings).toBeUndefined();
 });
 
-test('findings pass the check at the page’s door, and what is none does not', () => {
+test('the page accepts a message with findings, and refuses a malformed one', () => {
   const message = { kind: 'findings', findings: evaluateNow(two, 1) };
   expect(parseToPage(JSON.parse(JSON.stringify(message)))).toEqual(JSON.parse(JSON.stringify(message)));
   expect(parseToPage({ kind: 'findings', findings: [{ id: 'x' }] })).toBeUndefined();

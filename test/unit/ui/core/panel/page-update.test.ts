@@ -23,7 +23,7 @@ test('a node’s view of the cluster is sent only when it changed', () => {
   expect(sent?.slice(1)).toEqual(['same', 'same', 'same', 'same', 'same']);
 });
 
-test('a second of a hundred nodes is a message of less than 120 KB', () => {
+test('the update of a hundred nodes after one second is smaller than 120 KB', () => {
   const before = hundredNodes();
   const after = {
     ...before,
@@ -34,7 +34,7 @@ test('a second of a hundred nodes is a message of less than 120 KB', () => {
   expect(size).toBeLessThan(120_000);
 });
 
-test('what is no view and not “same” is refused', () => {
+test('an update whose cluster field is neither a view nor “same” is refused', () => {
   const message = (cluster: unknown) => ({
     kind: 'update',
     update: {

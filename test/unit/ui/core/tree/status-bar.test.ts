@@ -65,7 +65,7 @@ test('an outage is called a drill while that runs, and an error if it outlasts t
   expect(shown()).toBe('$(error) shop: n0 is down');
 });
 
-test('what does not fit is told in a word; the tooltip has all of it', () => {
+test('a status that is too long is shortened to “needs attention”, and the tooltip has all of it', () => {
   const lone = observed(1, noAnswer, { ...stopped, name: 'a-replica-with-quite-a-long-name' });
   put(sessions.main, named('shop', observed(0, master()), lone));
   expect(shown()).toBe('$(warning) shop: needs attention');

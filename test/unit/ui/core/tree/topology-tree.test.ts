@@ -23,7 +23,7 @@ test('a click opens a topology’s dashboard or inspects a node, without argumen
   sessions.dispose();
 });
 
-test('a row is new to VS Code when it gets its first children, and only then', async () => {
+test('a row gets a new id when it gets its first children, and only then', async () => {
   const sessions = sessionsWith();
   const tree = new TopologyTree(sessions, async () => {});
   const head = observed(0, master());
@@ -70,7 +70,7 @@ test('a change is sent at once, and the next only when VS Code would not hold it
   expect(sent).toEqual([10, 220]);
 });
 
-test('writes send no row', async () => {
+test('a growing replication offset refreshes no row', async () => {
   const at = (offset: number) => [observed(0, master(offset, [[1, 1]])), observed(1, replica(0))];
   const { sent, show } = watchedTree(...at(1000));
   show(...at(1500));

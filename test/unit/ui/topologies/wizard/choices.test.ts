@@ -40,7 +40,7 @@ describe('sizes', () => {
     }
   });
 
-  test('are told in words, with what they cost', () => {
+  test('are described in words, with the containers and quorum that they need', () => {
     const spec = defaultSpec('sentinel', 's', 'redis');
     expect(render(describeSize(sizeOf(spec)))).toBe('1 master, 2 replicas, 3 sentinels');
     expect(render(describeSizeRequirements(spec))).toBe('6 containers · quorum 2');
@@ -49,7 +49,7 @@ describe('sizes', () => {
     );
   });
 
-  test('what is unwise is warned about', () => {
+  test('a cluster without replicas gets a warning', () => {
     const bare = withSize(defaultSpec('cluster', 'c', 'redis'), {
       shape: 'cluster',
       masters: 3,
@@ -114,13 +114,13 @@ describe('images', () => {
     ]);
   });
 
-  test('an image that is wanted is offered, whatever it is', () => {
+  test('the requested image is offered, even if it is not a known server image', () => {
     expect(offered([], 'redis:7.2')).toEqual(OFFICIAL_IMAGES);
     expect(offered([], 'my/cache:1')).toEqual(['my/cache:1', ...OFFICIAL_IMAGES]);
     expect(imageChoices(['my/cache:1'], 'my/cache:1')[0]).toEqual({ image: 'my/cache:1', local: true });
   });
 
-  test('programs around a server are not servers', () => {
+  test('images of tools such as RedisInsight or an exporter are not taken for servers', () => {
     for (const image of [
       'redis/redisinsight:2',
       'notredis:lab',
@@ -163,11 +163,11 @@ describe('images', () => {
     'x'.repeat(256),
     'redis@8',
     '$(id)',
-  ])('"%s" is none', (image) => expect(imageProblem(image)).toBeDefined());
+  ])('“%s” is not an image reference', (image) => expect(imageProblem(image)).toBeDefined());
 });
 
 describe('passwords', () => {
-  test('are 32 letters and digits that mean nothing anywhere, and differ', () => {
+  test('are generated as 32 letters and digits, pass validation, and differ', () => {
     const made = Array.from({ length: 200 }, () => generatePassword());
     expect(new Set(made).size).toBe(200);
     for (const password of made) {
@@ -188,7 +188,7 @@ describe('passwords', () => {
 });
 
 describe('names', () => {
-  test('containers and volumes take the name in front of their port', () => {
+  test('a container or volume such as cache-7000 also makes the name before its port taken', () => {
     const taken = namesInUse(
       ['orders', 'bridge'],
       ['redis-6379', 'shop-sentinel-1', 'postgres', 'cache-7000'],

@@ -55,7 +55,7 @@ beforeEach(() => {
   seen = 0;
 });
 
-test('Enter twice makes replication 1+2 of the newest server', async () => {
+test('pressing Enter twice gives a replication topology with one master, two replicas and the default image', async () => {
   const done = run();
   for (let n = 1; n <= 2; n++) {
     const asked = await input(n);
